@@ -36,6 +36,7 @@ import { installNativeCrc32c } from './io/nativeCrc32c.ts';
 import { RealClock, cpuMs } from './io/realClock.ts';
 import { ThreadedDisk } from './io/diskThread.ts';
 import { RealRandom } from './io/realRandom.ts';
+import { RealScratchFile } from './io/realScratchFile.ts';
 import { httpConnectionCountMax, limitsOf } from './io/serverLimits.ts';
 import { RealStores } from './io/store/realStores.ts';
 import { TcpNetwork } from './io/tcpNetwork.ts';
@@ -345,6 +346,7 @@ class NodeProcess implements RunningNode, AdminNode {
         logger: this.#logger,
         metrics: this.#metrics,
         buffers: this.#buffers,
+        scratch: new RealScratchFile(`${settings.dataDir}/spill`),
         recompressor: this.#recompressor,
         softwareVersion: SOFTWARE_VERSION,
         security: {

@@ -39,6 +39,10 @@ export class MemoryPool {
     this.#waiting.add(grant);
   }
 
+  leave(grant: () => void): void {
+    this.#waiting.delete(grant);
+  }
+
   #serve(): void {
     for (const grant of this.#waiting) {
       if (this.isFull) return;

@@ -4,9 +4,9 @@ import { KIB, MIB } from '../units.ts';
 import { TransferMemory } from './transferMemory.ts';
 import { IDLE_MS_MAX, REVIEW_MS, TransferPace } from './transferPace.ts';
 
-function setUp() {
+function setUp(hasSpillFile = false) {
   const clock = new ManualClock();
-  const pool = new TransferMemory({ limitBytes: 64 * MIB, clock });
+  const pool = new TransferMemory({ limitBytes: 64 * MIB, clock, canSpill: () => hasSpillFile });
   /** The last of them has the overdraft. */
   const fill = (create: () => TransferPace, bytes = MIB): TransferPace[] => {
     const clients = [];
@@ -39,9 +39,11 @@ function slow(): TransferPace {
   return client;
 }
 
-test('slow clients leave memory for new ones, and both for prompt ones', () => {
-  const { pool, fill } = setUp();
-  expect([slow, unproven, prompt].map((create) => fill(create).length)).toEqual([48, 17, 33]);
+test('slow clients leave memory for prompt ones, and both for spilled messages', () => {
+  const { pool, fill } = setUp(true);
+  const groups = [slow, prompt, unproven].map((create) => fill(create));
+  expect(groups.map(({ length }) => length)).toEqual([48, 33, 17]);
+  expect(groups.flat().filter((client) => pool.mustSpill(client))).toEqual(groups[2]);
   expect(pool.usedBytes).toBeLessThanOrEqual(pool.capacityBytes + 3 * MIB);
 });
 
@@ -53,7 +55,7 @@ test('a new client with a smaller message passes a crowd that waits', () => {
 });
 
 test('two busy readers of huge records leave memory for a third, and for smaller ones', () => {
-  const { pool, fill } = setUp();
+  const { pool, fill } = setUp(true);
   const busy = fill(() => prompt(35 * MIB), 35 * MIB);
   expect(busy).toHaveLength(2);
   for (const client of busy) {
@@ -76,16 +78,29 @@ test('the oldest waiter gets the overdraft, whatever its size', () => {
   expect(pool.heldBytes(oldest)).toBe(200 * MIB);
 });
 
-test('a slow client that has waited long is passed only by small messages and other paces', () => {
-  const { clock, pool, fill } = setUp();
-  const [first] = fill(slow);
-  pool.wait(slow(), 4 * MIB, () => undefined);
-  clock.advance(IDLE_MS_MAX + 1);
-  pool.add(first!, -MIB);
-  clock.run();
-  expect(pool.tryTake(slow(), MIB)).toBe(false);
-  expect(pool.tryTake(slow(), 20 * KIB)).toBe(true);
-  expect(pool.tryTake(unproven(), MIB)).toBe(true);
+test('a slow client waits for its turn only as long as its last message took', () => {
+  const { clock, pool, fill } = setUp(true);
+  fill(slow);
+  const client = slow();
+  pool.wait(client, MIB, () => undefined);
+  const spillsAfter = (delayMs: number): boolean => {
+    clock.advance(delayMs);
+    pool.serveSoon();
+    clock.run();
+    return pool.mustSpill(client);
+  };
+  expect([spillsAfter(client.slowMs - 1), spillsAfter(1)]).toEqual([false, true]);
+});
+
+test('prompt clients wait for each other, and spill only once the others slow down', () => {
+  const { pool, fill } = setUp(true);
+  const crowd = fill(prompt);
+  expect(crowd.some((each) => pool.mustSpill(each))).toBe(false);
+  for (const each of crowd) {
+    linger(each, 1);
+    pool.reclassify(each);
+  }
+  expect(fill(prompt).filter((each) => pool.mustSpill(each))).toHaveLength(17);
 });
 
 test('only stalled clients are obstacles, and only as many as a waiter needs', () => {
@@ -99,19 +114,20 @@ test('only stalled clients are obstacles, and only as many as a waiter needs', (
   expect(pool.findObstacles().map((client) => clients.indexOf(client))).toEqual([0, 1, 2]);
 });
 
-test('a slow reader gets less only in a crowd, and a prompt one keeps its size', () => {
+test('a slow reader gets less only in a crowd, and a prompt one gets more each time', () => {
   const { pool, fill } = setUp();
   pool.add(prompt(), MIB);
   expect(pool.shareBytes(slow())).toBe(6 * MIB);
   fill(unproven);
-  expect([pool.shareBytes(slow()), pool.shareBytes(prompt())]).toEqual([16 * KIB, MIB]);
+  expect([pool.shareBytes(slow()), pool.shareBytes(prompt())]).toEqual([32 * KIB, 2 * MIB]);
 });
 
 test('a client that was slow once regains trust, but not by small or buffered messages', () => {
   const client = slow();
   const after = (sizeBytes: number, wasBuffered = false): string => {
     client.finish(sizeBytes, wasBuffered);
-    return client.predict(MIB);
+    if (client.isExpectedSlow(MIB)) return 'slow';
+    return client.trustedBytes >= MIB ? 'prompt' : 'unproven';
   };
   expect([after(KIB), after(MIB), after(MIB, true), after(MIB)]).toEqual([
     'slow',

@@ -14,20 +14,20 @@ export const IDLE_MS_MAX = 10_000;
 /** Socket buffers hide a slow link for a while, so trust grows in steps, as in TCP's slow start. */
 const TRUST_FACTOR = 2;
 
-export type Pace = 'prompt' | 'unproven' | 'slow';
-
 /** One for each connection and direction. */
 export class TransferPace {
+  /** The largest prompt transfer since the last slow one. */
   #provenBytes = 0;
   /** The size of the last slow transfer; 0 once a similar one was prompt. */
   #slowBytes = 0;
+  #slowMs = 0;
   #elapsedMs = 0;
   #idleMs = 0;
   #progress: number | null = null;
 
-  /** The largest prompt transfer since the last slow one. */
-  get provenBytes(): number {
-    return this.#provenBytes;
+  /** How long its last slow transfer took. */
+  get slowMs(): number {
+    return this.#slowMs;
   }
 
   /** The largest transfer that is expected to be prompt. */
@@ -49,9 +49,8 @@ export class TransferPace {
     return this.#idleMs;
   }
 
-  predict(sizeBytes: number): Pace {
-    if (sizeBytes <= this.trustedBytes) return 'prompt';
-    return this.#slowBytes > 0 ? 'slow' : 'unproven';
+  isExpectedSlow(sizeBytes: number): boolean {
+    return this.#slowBytes > 0 && sizeBytes > this.trustedBytes;
   }
 
   /** @param progress - Any count that changes when bytes move. */
@@ -62,6 +61,7 @@ export class TransferPace {
     if (!this.isSlow) return;
     this.#provenBytes = 0;
     this.#slowBytes = sizeBytes;
+    this.#slowMs = this.#elapsedMs;
   }
 
   /** @param wasBuffered - It had time to gather in the socket, so its speed earns no trust. */

@@ -190,7 +190,7 @@ export class ClientServer {
   /** Bytes of requests and replies that clients have in flight. */
   get inFlightBytes(): number {
     let bytes = this.#context.budget.inFlightBytes;
-    for (const { pendingBytes } of this.#connections) bytes += pendingBytes;
+    for (const { transitBytes } of this.#connections) bytes += transitBytes;
     return bytes;
   }
 
@@ -239,6 +239,7 @@ function contextOf(
     traffic: new TrafficMeter(options.clock, () => parts.metadata.state.topics),
     budget: new Budget(options.limits.maxNodeInFlightBytes),
     turns: new WorkTurns(options.clock),
+    freeDiskBytes: () => parts.space.spareBytes,
     noteBound: (name) => parts.bounds.note(name),
     onBug: (bug) => {
       options.clock.defer(() => {

@@ -8,6 +8,7 @@ import type { FrameDecoder } from '../../protocol/frame.ts';
 import { Descriptions } from './load/descriptions.ts';
 import { IncomingRequests, type RequestOwner } from './load/incomingRequests.ts';
 import type { MemoryContext, NodeMemory } from './load/nodeMemory.ts';
+import type { Releasable } from './load/spilledResponses.ts';
 import { UnsentResponses } from './load/unsentResponses.ts';
 
 /** How many requests of one connection may be pending, however small they are. */
@@ -32,7 +33,7 @@ export class ClientStream {
     node: NodeMemory,
     stream: ByteStream,
     quota: ConnectionQuota,
-    connection: Pick<RequestOwner, 'isUnauthenticated' | 'onReview'>,
+    connection: Pick<RequestOwner, 'isUnauthenticated' | 'onReview' | 'deliver'>,
   ) {
     const owner: RequestOwner = {
       ...connection,
@@ -69,13 +70,18 @@ export class ClientStream {
 
   /** Bytes that are written, but not passed to the operating system yet. */
   get pendingBytes(): number {
-    return this.#stream.pendingBytes;
+    return this.responses.pendingBytes;
+  }
+
+  /** The memory of those, and of the request that is arriving. */
+  get transitBytes(): number {
+    return this.pendingBytes - this.responses.spilledBytes + this.requests.heldBytes;
   }
 
   /** Whether replies pile up, so that no request with a large reply should be started. */
   get isCongested(): boolean {
     if (this.responses.isBacklogged) return true;
-    return this.#stream.pendingBytes >= this.#context.limits.maxConnectionInFlightBytes;
+    return this.pendingBytes >= this.#context.limits.maxConnectionInFlightBytes;
   }
 
   /** Whether large replies have to wait, because the user has got too many bytes. */
@@ -109,27 +115,24 @@ export class ClientStream {
   /**
    * Writes bytes. They are dropped if the stream is not open.
    * @param onReleased - Called when the operating system has taken the bytes.
+   * @param buffers - What they are made of, in case that can be released earlier.
    */
-  write(bytes: Uint8Array, onReleased?: () => void): void {
+  write(bytes: Uint8Array, onReleased?: () => void, buffers?: Releasable): void {
     if (!this.#isOpen) return;
     this.#quota.take('consumeBytesPerSecond', bytes.length);
-    this.writeUncounted(bytes, onReleased);
+    this.writeUncounted(bytes, onReleased, buffers);
   }
 
   /** As `write`, without counting the bytes against a quota. */
-  writeUncounted(bytes: Uint8Array, onReleased?: () => void): void {
-    if (!this.#isOpen) return;
-    this.#stream.write(bytes, onReleased);
-    this.responses.noteWritten(bytes.length);
+  writeUncounted(bytes: Uint8Array, onReleased?: () => void, buffers?: Releasable): void {
+    if (this.#isOpen) this.responses.write(bytes, onReleased, buffers);
   }
 
   /** As `write`, for replies after which no request is pending. */
   writeLast(bytes: Uint8Array): void {
     if (!this.#isOpen) return;
     this.#quota.take('consumeBytesPerSecond', bytes.length);
-    if (this.#stream.writeLast === undefined) this.#stream.write(bytes);
-    else this.#stream.writeLast(bytes);
-    this.responses.noteWritten(bytes.length);
+    this.responses.writeLast(bytes);
   }
 
   /**
@@ -144,8 +147,7 @@ export class ClientStream {
   ): void {
     if (!this.#isOpen) return;
     const { maxConnectionInFlightBytes: max } = this.#context.limits;
-    const { pendingBytes } = this.#stream;
-    const bytes = inFlightBytes + pendingBytes;
+    const bytes = inFlightBytes + this.pendingBytes;
     if (bytes >= max || inFlightCount >= IN_FLIGHT_COUNT_MAX) this.#isFull = true;
     else if (bytes <= max / 2 && inFlightCount <= IN_FLIGHT_COUNT_MAX / 2) this.#isFull = false;
     this.#inFlightBytes = inFlightBytes;
@@ -170,7 +172,7 @@ export class ClientStream {
   end(): void {
     if (!this.#isOpen) return;
     this.#isOpen = false;
-    this.#stream.end();
+    this.responses.end();
   }
 
   /** The stream has ended. */

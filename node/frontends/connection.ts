@@ -102,8 +102,9 @@ export class Connection implements StreamHandlers {
     const { authenticator, caller, quota } = this.#principal;
     this.#stream = new ClientStream(shared.memory, stream, quota, {
       isUnauthenticated: () => authenticator.isOwed,
+      deliver: (chunk) => this.onData(chunk),
       onReview: (isWaiting) => {
-        if (isWaiting && stream.pendingBytes === 0) this.#session?.onThrottled?.();
+        if (isWaiting && this.#stream.pendingBytes === 0) this.#session?.onThrottled?.();
         this.onDrain();
       },
     });
@@ -128,18 +129,18 @@ export class Connection implements StreamHandlers {
 
   /** Whether nothing is pending. */
   get isIdle(): boolean {
-    return this.#session?.isIdle ?? true;
+    return this.#stream.requests.spilledBytes === 0 && (this.#session?.isIdle ?? true);
   }
 
-  /** Replies that are written but not sent. */
-  get pendingBytes(): number {
-    return this.#stream.pendingBytes;
+  /** The memory of replies that are not sent, and of a request that is arriving. */
+  get transitBytes(): number {
+    return this.#stream.transitBytes;
   }
 
   /** Accepts nothing more, and closes once pending requests are answered. */
   finish(): void {
     if (this.#session === null) this.end();
-    else this.#session.finish();
+    else this.#stream.requests.whenDelivered(() => this.#session?.finish());
   }
 
   /** Closes once everything written has been sent. */
@@ -148,6 +149,7 @@ export class Connection implements StreamHandlers {
   }
 
   onData(chunk: Uint8Array): void {
+    if (this.#stream.requests.trySpill(chunk)) return;
     if (this.#session !== null) this.#pass(this.#session, chunk);
     else if (!this.#isRejected) this.#sniff(chunk);
   }
@@ -181,10 +183,14 @@ export class Connection implements StreamHandlers {
   onEnd(): void {
     this.#clients.closed(this.#principal); // a long poll may keep the connection open
     if (this.#session === null) this.#stream.end();
-    else this.#session.onEnd?.();
+    else this.#stream.requests.whenDelivered(() => this.#session?.onEnd?.());
   }
 
   onClose(error: Error | null): void {
+    this.#stream.requests.whenDelivered(() => this.#close(error));
+  }
+
+  #close(error: Error | null): void {
     this.#firstBytesTimer.cancel();
     this.#loginTimer?.cancel();
     this.#principal.authenticator.session.end();

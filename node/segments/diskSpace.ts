@@ -74,6 +74,7 @@ export class DiskSpace {
   /** The level that the log has last named, and when the disk last had it. */
   #logged: { readonly level: SpaceLevel; readonly seenMs: number } = { level: 'Enough', seenMs: 0 };
   #capacityBytes = Infinity;
+  #freeBytes = 0;
   #refusal: { readonly error: WalrusError; readonly atMs: number } | null = null;
 
   constructor(options: DiskSpaceOptions) {
@@ -91,6 +92,11 @@ export class DiskSpace {
     return this.#capacityBytes;
   }
 
+  /** The file system's free space as of the last look; 0 while records may need it soon. */
+  get spareBytes(): number {
+    return this.#level === 'Enough' ? this.#freeBytes : 0;
+  }
+
   /** As FillForecast. */
   secondsUntilFull(): number | null {
     return this.#forecast.secondsUntilFull();
@@ -103,6 +109,7 @@ export class DiskSpace {
     this.#reserve.update(usage);
     const { roomBytes } = usage;
     this.#capacityBytes = usage.allocatedBytes + usage.freeBytes;
+    this.#freeBytes = usage.freeBytes;
     const isStuck = isWalrusError(storage.problem, 'DISK_FULL');
     const level = isStuck ? 'Full' : nextLevel(this.#level, roomBytes, marksFor(marks, usage));
     const nowMs = clock.monotonicMs();

@@ -1,7 +1,8 @@
 /**
  * A run of its own (`--focus crowd`): greedy, slow and stalled clients ask one node for many times
- * its memory, beside small applications and a prompt client of large records (O1-O3). Each client
- * has its own bandwidth, pauses and record size, and each disk its own latency.
+ * its memory, beside small applications and prompt clients of large records, new ones too (O1-O3).
+ * Each client has its own bandwidth, pauses and record size, and each disk its own latency. Some
+ * clients are fast at first, and slow down together. In some runs, nothing can be spilled.
  */
 import { assertDefined } from '../../base/assert.ts';
 import { isWalrusError } from '../../base/errors.ts';
@@ -21,6 +22,7 @@ import { SimBinaryClient } from './simBinaryClient.ts';
 import { clientAddressOf } from './simClients.ts';
 import { SimKafkaClient } from './simKafkaClient.ts';
 import { type LinkProfile, PIECE_BYTES_MAX } from './simLink.ts';
+import type { SimScratchFile } from './simScratchFile.ts';
 import { Application } from './unwell/application.ts';
 import { reachLevel } from './versionScenarios.ts';
 
@@ -34,7 +36,7 @@ export const CROWD_LIMITS = {
   maxFrameBytes: MESSAGE_BYTES_MAX,
   maxFetchBytes: 256 * KIB,
 };
-/** In each direction: the capacity, and an overdraft for each pace. */
+/** In each direction: the capacity, and an overdraft for each part. */
 const HELD_BYTES_MAX = 1.5 * LIMIT_BYTES + 3 * MESSAGE_BYTES_MAX;
 const TOPIC = 'bulk';
 /** Each has records of one size. */
@@ -65,7 +67,11 @@ export async function runCrowd(world: BankWorld): Promise<void> {
   }
   const machine = pick(random, cluster.machines);
   const server = assertDefined(clients.servers.get(machine), 'Every machine runs');
-  const crowd = new Crowd(world, clientAddressOf(machine));
+  const { spillFile, context } = server.shared.memory;
+  const canSpill = chance(random, 0.7);
+  (context.scratch as SimScratchFile).latencyMs = between(random, 0, 3);
+  if (!canSpill) context.freeDiskBytes = () => 0;
+  const crowd = new Crowd(world, clientAddressOf(machine), canSpill);
   await cluster.settled(crowd.prepare());
   const bystanders = cluster.machines.map(
     (_, partition) => new Application(world, { topic: 'small', partition, log: `s-${partition}` }),
@@ -76,6 +82,7 @@ export async function runCrowd(world: BankWorld): Promise<void> {
   const running = Promise.all(bystanders.map((each) => each.run(isDone)));
   await cluster.runWhile(() => {
     checkBound(server, crowd);
+    if (canSpill && !spillFile.hasRoom(MESSAGE_BYTES_MAX)) crowd.noteSpillFileFull();
     checkServed(bystanders, cluster.scheduler.nowMs);
     return crowd.pendingCount > 0 || !isDone();
   }, RUN_MS_MAX);
@@ -86,7 +93,8 @@ export async function runCrowd(world: BankWorld): Promise<void> {
   clients.streams.resetAll();
   await cluster.run(1000);
   const { admission, requests, responses } = server.shared.memory;
-  const left = [server.inFlightBytes, responses.usedBytes, requests.usedBytes, admission.usedBytes];
+  const left = [responses, requests, admission, spillFile].map(({ usedBytes }) => usedBytes);
+  left.push(server.inFlightBytes);
   if (left.some((bytes) => bytes !== 0))
     throw new Violation('MemoryBounded', `memory is held without clients: ${left.join()}`);
 }
@@ -95,11 +103,12 @@ export async function runCrowd(world: BankWorld): Promise<void> {
  * Counts apart from the node's pools: what the sessions hold, and what the streams have carried.
  */
 function checkBound(server: ClientServer, crowd: Crowd): void {
-  const { inFlightBytes } = server.shared.memory.context.budget;
-  const requestBytes = inFlightBytes + crowd.partlyReadBytes;
+  const { context, requests, spillFile } = server.shared.memory;
+  const { inFlightBytes } = context.budget;
+  const requestBytes = inFlightBytes + Math.max(0, crowd.partlyReadBytes - spillFile.usedBytes);
   if (requestBytes > HELD_BYTES_MAX)
     throw new Violation('MemoryBounded', `the node holds ${requestBytes} bytes of requests`);
-  const responseBytes = server.inFlightBytes - inFlightBytes;
+  const responseBytes = server.inFlightBytes - inFlightBytes - requests.usedBytes;
   if (responseBytes > HELD_BYTES_MAX + CLIENT_COUNT * OWN_BYTES_MAX)
     throw new Violation('MemoryBounded', `the node holds ${responseBytes} bytes of responses`);
 }
@@ -122,8 +131,14 @@ class Crowd {
   /** The size of the request that each writer is sending. */
   readonly #sending = new Map<ByteStream, number>();
   readonly #stalledWriters = new Map<SimKafkaClient, number>();
+  /** Clients that have proved to be prompt, and slow down when the crowd starts. */
+  readonly #fickle: SimKafkaClient[];
+  /** Without that, only a client that has proved its pace is protected, and only from new ones. */
+  readonly #canSpill: boolean;
+  #spillFileFullMs = -Infinity;
 
-  constructor(world: BankWorld, address: string) {
+  constructor(world: BankWorld, address: string, canSpill: boolean) {
+    this.#canSpill = canSpill;
     this.#world = world;
     this.#address = address;
     this.#batches = Array.from({ length: PARTITION_COUNT }, () => {
@@ -131,6 +146,12 @@ class Crowd {
       return keyedBatch([{ key: 'k', value: 'v'.repeat(sizeBytes) }]);
     });
     this.#prompt = this.#kafka(FAST_LINK);
+    const fickleCount = canSpill ? pick(world.random, [0, CLIENT_COUNT / 2]) : 0;
+    this.#fickle = Array.from({ length: fickleCount }, () => this.#kafka(FAST_LINK));
+  }
+
+  noteSpillFileFull(): void {
+    this.#spillFileFullMs = this.#world.cluster.scheduler.nowMs;
   }
 
   /** What the node has of incomplete requests, beyond what it reads without asking. */
@@ -143,23 +164,28 @@ class Crowd {
     return bytes;
   }
 
-  /** Fills the partitions. The prompt client shows its pace on the way. */
+  /** Fills the partitions. The prompt clients show their pace on the way. */
   async prepare(): Promise<void> {
     for (let at = 0; at < 2 * PARTITION_COUNT; at += 1) {
       await this.#write(this.#prompt, at);
       await read(this.#prompt, at);
     }
+    for (const [at, client] of this.#fickle.entries()) await this.#move(client, at, at % 2 === 0);
   }
 
   start(): void {
     const { random } = this.#world;
     for (let at = between(random, 0, 12); at > 0; at -= 1) this.#stall(at);
     for (let at = 0; at < CLIENT_COUNT; at += 1) {
-      const writer = this.#kafka(drawLink(random));
-      const link = drawLink(random);
+      const writer = this.#kafka(drawLink(random, this.#canSpill));
+      const link = drawLink(random, this.#canSpill);
       const reader = chance(random, 0.7) ? this.#kafka(link) : this.#binary(link);
       this.#track(repeat(() => this.#write(writer, at)));
       this.#track(repeat(() => read(reader, at)));
+    }
+    for (const [at, client] of this.#fickle.entries()) {
+      this.#behind({ ...drawLink(random, true), bytesPerMs: between(random, 16, 64) }, client);
+      this.#track(this.#move(client, at, at % 2 === 0));
     }
     this.#track(this.#runPrompt());
   }
@@ -182,11 +208,17 @@ class Crowd {
       await new KafkaCaller(this.#world).pause(3 * LATENCY_MS_MAX);
       const isWrite = chance(this.#world.random, 0.5);
       const startMs = scheduler.nowMs;
-      await (isWrite ? this.#write(this.#prompt, at) : read(this.#prompt, at));
+      const isNew = this.#canSpill && chance(this.#world.random, 0.5);
+      await this.#move(isNew ? this.#kafka(FAST_LINK) : this.#prompt, at, isWrite);
       const tookMs = Math.round(scheduler.nowMs - startMs);
-      if (tookMs > PROMPT_LATENCY_MS_MAX)
-        throw new Violation('WaitsEnd', `a prompt ${isWrite ? 'write' : 'read'} took ${tookMs} ms`);
+      const what = `${isNew ? 'new' : 'prompt'} client's ${isWrite ? 'write' : 'read'}`;
+      if (tookMs > PROMPT_LATENCY_MS_MAX && this.#spillFileFullMs < startMs)
+        throw new Violation('WaitsEnd', `a ${what} took ${tookMs} ms`);
     }
+  }
+
+  #move(client: SimKafkaClient, at: number, isWrite: boolean): Promise<void> {
+    return isWrite ? this.#write(client, at) : read(client, at);
   }
 
   async #write(client: SimKafkaClient, at: number): Promise<void> {
@@ -234,13 +266,13 @@ class Crowd {
   }
 }
 
-/** From 16 kB/s to 16 MB/s. Only slow links pause: nothing predicts the pause of a prompt one. */
-function drawLink(random: Random): LinkProfile {
+/** From 16 kB/s to 16 MB/s. */
+function drawLink(random: Random, mayFastPause: boolean): LinkProfile {
   const bytesPerMs = 2 ** between(random, 4, 14);
   return {
     bytesPerMs,
     bufferBytes: between(random, 0, 64 * KIB),
-    pauseProbability: bytesPerMs <= 128 ? pick(random, [0, 0.1]) : 0,
+    pauseProbability: mayFastPause || bytesPerMs <= 128 ? pick(random, [0, 0.1]) : 0,
     pauseMsMax: between(random, 0, 0.8 * IDLE_MS_MAX),
   };
 }

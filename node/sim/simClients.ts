@@ -16,6 +16,7 @@ import type { SecurityOptions } from '../security/security.ts';
 import type { ServerLimits } from '../start/serverContext.ts';
 import { connectFrames } from './connectFrames.ts';
 import type { Machine, SimCluster } from './simCluster.ts';
+import { SimScratchFile } from './simScratchFile.ts';
 import { SimStreams } from './simStreams.ts';
 
 export const SIM_LIMITS: ServerLimits = {
@@ -51,6 +52,7 @@ export class SimClients {
         logger: SILENT,
         metrics: NO_METRICS,
         buffers: new BufferPool({ maxFreeBytes: 8 * MIB, spoils: true }),
+        scratch: new SimScratchFile(machine.clock),
         softwareVersion: 'sim',
         limits: { ...SIM_LIMITS, ...limits },
         ...(security === undefined ? {} : { security: security(machine.clock) }),

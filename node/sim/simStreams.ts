@@ -139,7 +139,10 @@ class SimStream implements ByteStream {
   #unsent: Uint8Array[] = [];
   #unsentBytes = 0;
   /** Called when it is sent. */
-  #onReleased: (() => void)[] = [];
+  /** On a slow link, writes are released only once it has carried them. */
+  readonly #onTaken: { endBytes: number; callbacks: (() => void)[] }[] = [];
+  #takenBytes = 0;
+  readonly #onReleased: (() => void)[] = [];
   /** Arrived but not read, because this side is paused. */
   #arrived: Uint8Array[] = [];
   /** Sent but not arrived, or arrived but not read by the other side. */
@@ -217,8 +220,10 @@ class SimStream implements ByteStream {
     let bytes = concatBytes(this.#unsent);
     this.#unsent = [];
     this.#unsentBytes = 0;
-    this.#release();
     this.#underWayBytes += bytes.length;
+    const callbacks = this.#onReleased.splice(0);
+    if (this.#link === null) this.#release(callbacks);
+    else this.#onTaken.push({ endBytes: this.#takenBytes + this.#underWayBytes, callbacks });
     while (bytes.length > 0) {
       if (chance(random, resetProbability)) {
         this.reset();
@@ -233,9 +238,7 @@ class SimStream implements ByteStream {
   }
 
   /** Bytes that leave this process may be lost later, and it does not learn of that. */
-  #release(): void {
-    const released = this.#onReleased;
-    this.#onReleased = [];
+  #release(released: readonly (() => void)[]): void {
     if (released.length === 0) return;
     this.#around.scheduler.schedule(0, () => {
       this.enter(() => {
@@ -287,12 +290,19 @@ class SimStream implements ByteStream {
   private taken(length: number): void {
     if (this.#isOver) return;
     this.#underWayBytes -= length;
+    this.#takenBytes += length;
+    while ((this.#onTaken[0]?.endBytes ?? Infinity) <= this.#takenBytes)
+      this.#release(this.#onTaken.shift()?.callbacks ?? []);
     if (this.pendingBytes > 0) return;
     this.#around.scheduler.schedule(0, () => {
       this.enter(() => {
         if (!this.#isOver && this.pendingBytes === 0) this.#handlers?.onDrain();
       });
     });
+  }
+
+  sendProgress(): number {
+    return this.#takenBytes;
   }
 
   pause(): void {

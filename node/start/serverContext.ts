@@ -3,6 +3,7 @@ import type { BufferPool } from '../../base/binary/bufferPool.ts';
 import type { WorkTurns } from '../../base/scheduling/workTurns.ts';
 import type { Clock } from '../../base/system/clock.ts';
 import type { Logger } from '../../base/system/log.ts';
+import type { ScratchFile } from '../../base/system/scratchFile.ts';
 import type { Recompressor } from '../../protocol/compression/recompress.ts';
 import type { ProcessMemory } from '../config/memoryLimit.ts';
 import type { Metrics } from '../metrics/metrics.ts';
@@ -52,6 +53,7 @@ export interface ServerOptions {
   readonly logger: Logger;
   readonly metrics: Metrics;
   readonly buffers: BufferPool;
+  readonly scratch: ScratchFile;
   readonly limits: ServerLimits;
   /** Without one, as in the simulator, batches are recompressed in a later turn. */
   readonly recompressor?: Recompressor;
@@ -80,6 +82,8 @@ export interface FrontendContext extends ServerOptions {
   onBug(bug: unknown): void;
   /** Tells `walrus doctor` that a bound was reached. */
   noteBound(name: BoundName): void;
+  /** The disk space that records can spare. */
+  freeDiskBytes(): number;
   readonly budget: Budget;
   readonly turns: WorkTurns;
 }

@@ -10,7 +10,7 @@ export interface CursorRecord {
   readonly partition: number;
   readonly offset: Offset;
   readonly value: Uint8Array;
-  settle(wasDelivered: boolean): void;
+  readonly settle: (wasDelivered: boolean) => void;
 }
 
 /** A request that waits for the next record. */

@@ -21,7 +21,8 @@ export const ASSUME_DELIVERED_MS = 250;
 interface Group {
   /** Replies of the connection up to this number. */
   readonly end: number;
-  readonly handed: readonly CursorRecord[];
+  /** Without the values, which a slow client would keep in memory. */
+  readonly settles: readonly CursorRecord['settle'][];
   /** When the operating system had taken them; null until then. */
   releasedAtMs: number | null;
 }
@@ -61,7 +62,8 @@ export class Receipts {
   wrote(count: number, handed: readonly CursorRecord[]): (() => void) | undefined {
     this.#repliedCount += count;
     if (handed.length === 0) return undefined;
-    const group: Group = { end: this.#repliedCount, handed, releasedAtMs: null };
+    const settles = handed.map(({ settle }) => settle);
+    const group: Group = { end: this.#repliedCount, settles, releasedAtMs: null };
     this.#groups.push(group);
     this.#hasHanded = true;
     return () => {
@@ -76,8 +78,8 @@ export class Receipts {
     this.#timer = null;
     const groups = this.#groups;
     this.#groups = [];
-    for (const { handed, releasedAtMs } of groups) {
-      for (const each of handed) each.settle(isClean && releasedAtMs !== null);
+    for (const { settles, releasedAtMs } of groups) {
+      for (const settle of settles) settle(isClean && releasedAtMs !== null);
     }
   }
 
@@ -88,7 +90,7 @@ export class Receipts {
   /** @param count - -1: all. */
   #settleFirst(count: number): void {
     const settled = this.#groups.splice(0, count < 0 ? this.#groups.length : count);
-    for (const { handed } of settled) for (const each of handed) each.settle(true);
+    for (const { settles } of settled) for (const settle of settles) settle(true);
   }
 
   #planTimer(): void {

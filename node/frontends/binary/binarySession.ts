@@ -380,7 +380,8 @@ export class BinarySession implements StreamHandlers {
     let bytes = 0;
     for (const [index, part] of parts.entries()) {
       bytes += part.length;
-      this.#stream.write(part, index === last ? onReleased : undefined);
+      if (index === last) this.#stream.write(part, onReleased, reservation.buffers);
+      else this.#stream.write(part);
     }
     if (handed !== null) this.#context.metrics.read(1, handed.value.length);
     if (!LARGE_RESPONSES.has(call.name)) return;

@@ -1,9 +1,10 @@
 /** One HTTP request in progress: its principal, quotas, memory and waits. */
-import { ByteWriter } from '../../../base/binary/bytes.ts';
 import { WalrusError } from '../../../base/errors.ts';
 import type { Permit } from '../../../base/scheduling/keyedSemaphore.ts';
+import type { MemoryPool } from '../../../base/scheduling/memoryPool.ts';
 import { OWN_BYTES_MAX } from '../../../base/scheduling/transferMemory.ts';
-import type { Pace } from '../../../base/scheduling/transferPace.ts';
+import { REVIEW_MS, TransferPace } from '../../../base/scheduling/transferPace.ts';
+import type { Timer } from '../../../base/system/clock.ts';
 import { sizeText } from '../../../base/units.ts';
 import { ResponseBudget } from '../../log/read/responseBudget.ts';
 import type { Principal } from '../../security/principal.ts';
@@ -11,14 +12,13 @@ import type { Rate } from '../../security/quotas/usage.ts';
 import type { Services } from '../../services/services.ts';
 import { OVERLOADED_MESSAGE } from '../../start/serverContext.ts';
 import type { SharedByConnections } from '../connection.ts';
-import type { Capacity, Paces, RequestClass } from './capacity.ts';
+import type { Capacity, RequestClass } from './capacity.ts';
 import type { Exchange, HttpApiOptions } from './exchange.ts';
-import { Message } from './message.ts';
-import type { MessageMemory } from './messageMemory.ts';
+import { Body, HTTP_IDLE_MS_MAX, Reply } from './message.ts';
 
 /** A request whose body takes longer counts as waiting. */
 const SLOW_BODY_MS = 1000;
-/** The longest wait for a permit to read, or for memory. */
+/** The longest wait for a permit to read. */
 const PERMIT_MS_MAX = 30_000;
 
 export class Call {
@@ -33,9 +33,7 @@ export class Call {
   lastEventId: string | undefined;
   readonly #capacity: Capacity;
   #counted: { readonly name: RequestClass; readonly release: () => void } | null = null;
-  readonly #paces: Paces;
-  readonly #body: Message;
-  readonly #event: Message;
+  readonly #body: Body;
 
   constructor(
     shared: SharedByConnections,
@@ -49,9 +47,7 @@ export class Call {
     this.options = options;
     this.exchange = exchange;
     this.#capacity = capacity;
-    this.#paces = capacity.borrowPaces(exchange.connection);
-    this.#body = new Message('body', capacity.memory, this.#paces.bodies);
-    this.#event = new Message('event', capacity.memory, this.#paces.responses);
+    this.#body = new Body(capacity, capacity.memory);
     this.lastEventId = exchange.header('last-event-id');
     this.principal = shared.principalOf(
       { remoteAddress, security: isPrivate ? { certificateName: null } : null },
@@ -100,7 +96,7 @@ export class Call {
   }
 
   /** What the response counts against. */
-  get #memory(): MessageMemory {
+  get #memory(): MemoryPool {
     return this.#counted?.name === 'waiting' ? this.#capacity.waitingMemory : this.#capacity.memory;
   }
 
@@ -117,8 +113,7 @@ export class Call {
     try {
       await this.#acquire(this.#capacity.topicReads.request(topic), held);
       await this.#acquire(this.#capacity.reads.request(), held);
-      // The size is unknown, so only a client that has read promptly may use the last part.
-      this.checkMemory(this.#paces.responses.provenBytes > OWN_BYTES_MAX ? 'prompt' : 'unproven');
+      this.checkMemory();
       return await work();
     } finally {
       // By the next turn, the response counts against the memory.
@@ -128,12 +123,7 @@ export class Call {
 
   async #acquire(permit: Permit, held: Permit[]): Promise<void> {
     held.push(permit);
-    await this.#awaitTurn((done) => void permit.granted.then(done));
-  }
-
-  /** @throws {WalrusError} OVERLOADED, CONNECTION_FAILED */
-  async #awaitTurn(start: (done: () => void) => void): Promise<void> {
-    const isInTime = await this.#within(PERMIT_MS_MAX, start);
+    const isInTime = await this.#within(PERMIT_MS_MAX, (done) => void permit.granted.then(done));
     this.checkOpen();
     if (!isInTime) throw this.#capacity.overloaded(OVERLOADED_MESSAGE);
   }
@@ -152,14 +142,21 @@ export class Call {
           `The body is larger than ${sizeText(bytesMax)}, a fixed limit: send less at once, or use a Kafka client or the library`,
         );
     };
-    checkSize(Number(this.exchange.header('content-length') ?? 0));
+    const announcedBytes = Number(this.exchange.header('content-length') ?? bytesMax);
+    checkSize(announcedBytes);
     if ((this.exchange.header('content-encoding') ?? 'identity') !== 'identity')
       throw new WalrusError('MALFORMED', 'Compressed bodies are not supported');
     const slow = this.services.context.clock.setTimer(SLOW_BODY_MS, () => {
       if (this.#capacity.fits('waiting', 1)) this.countAs('waiting');
     });
     try {
-      const body = await this.#collectBody(checkSize);
+      let sizeBytes = 0;
+      for await (const chunk of this.exchange.body()) {
+        sizeBytes += chunk.length;
+        checkSize(sizeBytes);
+        await this.#body.append(chunk, announcedBytes);
+      }
+      const body = await this.#body.finish((pool) => this.awaitMemory(pool));
       await this.charge('produceBytesPerSecond', body.length);
       return body;
     } finally {
@@ -167,81 +164,65 @@ export class Call {
     }
   }
 
-  /** Only bytes that have arrived take memory, since announced ones may never come. */
-  async #collectBody(checkSize: (sizeBytes: number) => void): Promise<Uint8Array> {
-    // A list of tiny chunks would take far more memory than their bytes.
-    const body = new ByteWriter();
-    let sizeBytes = 0;
-    const finish = this.#body.watch(this.services.context.clock, () => sizeBytes);
-    try {
-      for await (const chunk of this.exchange.body()) {
-        sizeBytes += chunk.length;
-        checkSize(sizeBytes);
-        if (!this.#body.tryHold(sizeBytes)) await this.#awaitBodyMemory(sizeBytes);
-        body.raw(chunk);
-      }
-    } finally {
-      finish();
-    }
-    return body.finish();
-  }
-
-  #awaitBodyMemory(sizeBytes: number): Promise<void> {
-    return this.#awaitTurn((done) => this.#body.wait(sizeBytes, done));
-  }
-
   /**
    * Refuses a change before it is made, since its outcome is always told. The response to a GET
    * can be withheld once its size is known, so a small one passes.
    * @throws {WalrusError} OVERLOADED
    */
-  checkMemory(pace: Pace): void {
-    if (this.exchange.method !== 'GET' && !this.#memory.hasRoom(pace))
+  checkMemory(): void {
+    if (this.exchange.method !== 'GET' && this.#memory.isFull)
       throw this.#capacity.overloaded(OVERLOADED_MESSAGE);
   }
 
-  /** @returns what to pass to `send`, or null if the event has to wait. */
-  tryReserveEvent(sizeBytes: number): Message | null {
-    return this.#event.tryHold(sizeBytes) ? this.#event : null;
+  hasMemoryFor(bytes: Uint8Array): boolean {
+    return bytes.length <= OWN_BYTES_MAX || !this.#memory.isFull;
+  }
+
+  /** For a response that may be withheld. @throws {WalrusError} OVERLOADED */
+  checkMemoryFor(bytes: Uint8Array): void {
+    if (!this.hasMemoryFor(bytes)) throw this.#capacity.overloaded(OVERLOADED_MESSAGE);
   }
 
   /** Waits for as long as the client does. @throws {WalrusError} CONNECTION_FAILED */
-  async awaitEventMemory(sizeBytes: number): Promise<void> {
-    const { promise, resolve } = Promise.withResolvers<undefined>();
-    const forget = this.budget.onWaitsEnd(() => resolve(undefined));
-    this.#event.release();
-    // The event may be a little larger when it is made again.
-    this.#event.wait(sizeBytes + OWN_BYTES_MAX, () => resolve(undefined));
-    await promise;
-    forget();
+  async awaitMemory(pool = this.#memory): Promise<void> {
+    let onFree = (): void => undefined;
+    if (pool.isFull) await this.#whileOpen((done) => pool.enqueue((onFree = done)));
+    pool.leave(onFree);
     this.checkOpen();
   }
 
-  /**
-   * For a response that may be withheld. Pass the result to `send`.
-   * @throws {WalrusError} OVERLOADED
-   */
-  reserve(sizeBytes: number): Message {
-    const message = new Message('response', this.#memory, this.#paces.responses);
-    if (!message.tryHold(sizeBytes)) throw this.#capacity.overloaded(OVERLOADED_MESSAGE);
-    return message;
+  /** Takes memory or spill space at once. Pass the result to `send`. */
+  prepare(bytes: Uint8Array): Reply {
+    return new Reply(this.#capacity, this.#memory, bytes);
   }
 
-  /** Resolves once the bytes are sent, or the connection is closed. */
-  async send(bytes: Uint8Array, message = this.reserve(0)): Promise<void> {
-    const { promise, resolve } = Promise.withResolvers<undefined>();
-    message.hold(bytes.length);
-    const finish = message.watch(
-      this.services.context.clock,
-      () => this.exchange.sendProgress(),
-      () => this.abort(),
-    );
-    const forget = this.budget.onWaitsEnd(() => resolve(undefined));
-    this.exchange.write(bytes, () => resolve(undefined));
-    await promise;
-    forget();
-    finish();
-    message.release();
+  /** Resolves once the reply is sent, or the connection is closed. */
+  async send(reply: Reply): Promise<void> {
+    const stopWatching = this.#watchProgress();
+    for await (const piece of reply.pieces()) {
+      if (piece === null) this.abort();
+      else await this.#whileOpen((done) => this.exchange.write(piece, done));
+      if (!this.budget.isOpen) break;
+    }
+    stopWatching();
+    reply.release();
+  }
+
+  /** Other requests are rejected instead of waiting, so a stalled one makes way before that. */
+  #watchProgress(): () => void {
+    const pace = new TransferPace();
+    const plan = (): Timer =>
+      this.services.context.clock.setTimer(REVIEW_MS, () => {
+        timer = plan();
+        pace.review(0, this.exchange.sendProgress());
+        if (pace.idleMs < HTTP_IDLE_MS_MAX) return;
+        const budgets = [this.#memory, this.#counted?.name ?? 'other'];
+        if (!budgets.some((each) => this.#capacity.isScarce(each))) return;
+        this.services.context.noteBound('HttpRequests');
+        this.abort();
+      });
+    let timer = plan();
+    return () => timer.cancel();
   }
 
   /** Disconnects the client. */
@@ -254,8 +235,6 @@ export class Call {
   end(): void {
     this.#counted?.release();
     this.#body.release();
-    this.#event.release();
-    this.#capacity.returnPaces(this.exchange.connection, this.#paces);
     this.principal.quota.end();
     this.principal.authenticator.session.end();
   }
@@ -270,5 +249,13 @@ export class Call {
     timer.cancel();
     forget();
     return isInTime;
+  }
+
+  async #whileOpen(start: (done: () => void) => void): Promise<void> {
+    const { promise, resolve } = Promise.withResolvers<undefined>();
+    const forget = this.budget.onWaitsEnd(() => resolve(undefined));
+    start(() => resolve(undefined));
+    await promise;
+    forget();
   }
 }

@@ -1,10 +1,10 @@
 /** What the HTTP requests of a node share. Each class of request has a budget of its own. */
 import { WalrusError } from '../../../base/errors.ts';
 import { KeyedSemaphore } from '../../../base/scheduling/keyedSemaphore.ts';
-import { TransferPace } from '../../../base/scheduling/transferPace.ts';
+import { MemoryPool } from '../../../base/scheduling/memoryPool.ts';
 import { MIB } from '../../../base/units.ts';
 import type { FrontendContext } from '../../start/serverContext.ts';
-import { MessageMemory } from './messageMemory.ts';
+import type { SpillFile, SpilledMessage } from '../load/spillFile.ts';
 
 const CLASSES = {
   records: { countMax: 1024, connectionShare: 1 / 4, what: 'requests for records' },
@@ -19,41 +19,39 @@ const MEMORY_BYTES_MAX = 64 * MIB;
 /** Reads in progress. A topic without a leader can hold only its share. */
 const READ_COUNT_MAX = 64;
 const TOPIC_READ_COUNT_MAX = 8;
-
-export interface Paces {
-  readonly bodies: TransferPace;
-  readonly responses: TransferPace;
-}
+/** From this share of a budget on, messages are spilled, and stalled clients disconnected. */
+const SCARCE_SHARE = 3 / 4;
 
 export class Capacity {
-  readonly memory: MessageMemory;
+  readonly memory: MemoryPool;
   /** For the responses of waiting requests, which may all come at once. */
-  readonly waitingMemory: MessageMemory;
+  readonly waitingMemory: MemoryPool;
   readonly reads = new KeyedSemaphore(READ_COUNT_MAX);
   readonly topicReads = new KeyedSemaphore(TOPIC_READ_COUNT_MAX);
   readonly #context: FrontendContext;
   readonly #connectionCountMax: number;
-  /** Of the connections that are between two requests. */
-  readonly #paces = new WeakMap<object, Paces>();
+  readonly #spillFile: SpillFile;
   readonly #counts = { records: 0, waiting: 0, stream: 0, other: 0 };
 
-  constructor(context: FrontendContext, connectionCountMax: number) {
+  constructor(context: FrontendContext, spillFile: SpillFile, connectionCountMax: number) {
     const memoryBytes = Math.min(MEMORY_BYTES_MAX, context.limits.maxNodeInFlightBytes);
-    this.memory = new MessageMemory(memoryBytes);
-    this.waitingMemory = new MessageMemory(memoryBytes);
+    this.memory = new MemoryPool(memoryBytes);
+    this.waitingMemory = new MemoryPool(memoryBytes);
+    this.#spillFile = spillFile;
     this.#context = context;
     this.#connectionCountMax = connectionCountMax;
   }
 
-  /** Lends what is known of a connection to one request at a time. */
-  borrowPaces(connection: object): Paces {
-    const known = this.#paces.get(connection);
-    this.#paces.delete(connection);
-    return known ?? { bodies: new TransferPace(), responses: new TransferPace() };
+  isScarce(budget: MemoryPool | RequestClass): boolean {
+    return typeof budget === 'string'
+      ? this.#counts[budget] > SCARCE_SHARE * this.#countMaxOf(budget)
+      : budget.usedBytes > SCARCE_SHARE * budget.limitBytes;
   }
 
-  returnPaces(connection: object, paces: Paces): void {
-    this.#paces.set(connection, paces);
+  /** Leaves half of the spill file to the client port. @returns null if there is no room. */
+  spill(sizeBytes: number): SpilledMessage | null {
+    const file = this.#spillFile;
+    return file.usedBytes + sizeBytes <= file.limitBytes / 2 ? file.allocate(sizeBytes) : null;
   }
 
   fits(name: RequestClass, weight: number): boolean {

@@ -15,8 +15,6 @@ export interface Exchange {
   readonly remoteAddress: string;
   /** Whether the connection is local, or encrypted up to the node or a trusted proxy. */
   readonly isPrivate: boolean;
-  /** The same object for all requests of a connection. */
-  readonly connection: object;
   /** @param name - In lower case. */
   header(name: string): string | undefined;
   /** @throws {WalrusError} CONNECTION_FAILED if it breaks off. */

@@ -7,6 +7,7 @@ import { Call } from './call.ts';
 import { Capacity } from './capacity.ts';
 import type { Exchange, HttpApiOptions } from './exchange.ts';
 import { failureOf, statusOf } from './failures.ts';
+import type { Reply } from './message.ts';
 import { bodyOf, match } from './requests.ts';
 import type { Route, StreamEvent } from './route.ts';
 import { ROUTES } from './routes.ts';
@@ -21,7 +22,11 @@ export class HttpApi {
   constructor(shared: SharedByConnections, options: HttpApiOptions) {
     this.#shared = shared;
     this.#options = options;
-    this.#capacity = new Capacity(shared.services.context, options.connectionCountMax);
+    this.#capacity = new Capacity(
+      shared.services.context,
+      shared.memory.spillFile,
+      options.connectionCountMax,
+    );
   }
 
   /** Resolves once the response has ended. Rejects only for a bug. */
@@ -56,7 +61,7 @@ export class HttpApi {
     const overload = call.principal.overload(`${route.method} ${route.path}`);
     if (overload !== null) throw overload;
     await call.charge('requestsPerSecond', 1);
-    call.checkMemory('prompt');
+    call.checkMemory();
     if ('stream' in route) {
       call.countAs('stream');
       this.#streams.add(call);
@@ -64,58 +69,63 @@ export class HttpApi {
       await sendEvents(call, () => route.stream(call, params));
       return;
     }
-    await answer(call, route, params);
+    const reply = await answer(call, route, params);
+    if (reply !== null) await call.send(reply);
+    call.budget.pending.settleAll(true); // unless the client has left meanwhile
   }
 }
 
+/** Returns before the reply is sent, so that a slow client does not keep the result in memory. */
 async function answer(
   call: Call,
   route: Extract<Route, { handle: unknown }>,
   params: Readonly<Record<string, unknown>>,
-): Promise<void> {
+): Promise<Reply | null> {
   route.admit?.(call, params);
   const result = await route.handle(call, params, await bodyOf(call, route));
-  if (route.response === undefined) call.exchange.begin(204, {});
-  else await respond(call, route.isPartial?.(result) === true ? 207 : 200, result);
-  call.budget.pending.settleAll(true); // unless the client has left meanwhile
+  if (route.response !== undefined)
+    return respond(call, route.isPartial?.(result) === true ? 207 : 200, result);
+  call.exchange.begin(204, {});
+  return null;
 }
 
-async function respond(call: Call, status: number, result: unknown, headers = {}): Promise<void> {
+function respond(call: Call, status: number, result: unknown, headers = {}): Reply {
   const isRaw = result instanceof Uint8Array;
   const bytes = isRaw ? result : encodeUtf8(`${JSON.stringify(result)}\n`);
   // The outcome of a change is always told.
-  const message = call.reserve(call.exchange.method === 'GET' && status < 400 ? bytes.length : 0);
+  if (call.exchange.method === 'GET' && status < 400) call.checkMemoryFor(bytes);
   call.exchange.begin(status, {
     ...headers,
     'Content-Type': isRaw ? 'application/octet-stream' : 'application/json; charset=utf-8',
     'Content-Length': String(bytes.length),
     ...(isRaw && { 'Content-Disposition': 'attachment' }),
   });
-  await call.send(bytes, message);
+  return call.prepare(bytes);
 }
 
 async function fail(call: Call, error: WalrusError): Promise<void> {
   call.services.context.metrics.failed('http', error.code);
   const status = statusOf(error, call.principal.authenticator.isDone);
-  await respond(call, status, failureOf(error), {
+  const reply = respond(call, status, failureOf(error), {
     // With a Basic challenge, a browser would keep the password and send it unasked.
     ...(status === 401 && { 'WWW-Authenticate': 'Bearer realm="walrus"' }),
     ...((status === 429 || status === 503) && { 'Retry-After': '1' }),
   });
+  await call.send(reply);
 }
 
 /**
  * The next event is made only when the last one is sent, so a slow reader holds one event. One that
  * does not fit is dropped, and made again when its turn has come, so a waiting reader holds none.
+ * The source of the events is also closed while one is sent from the spill file.
  */
 async function sendEvents(call: Call, open: () => AsyncIterable<StreamEvent>): Promise<void> {
   const response = { hasBegun: false };
-  /** @returns the size of the event that did not fit, or null at the end of the stream. */
-  const sendWhileFitting = async (): Promise<number | null> => {
+  /** @returns the spilled event, or why there is none. */
+  const sendWhileFitting = async (): Promise<Reply | 'full' | 'ended'> => {
     for await (const { id, data } of open()) {
       const bytes = encodeUtf8(`id: ${id}\ndata: ${JSON.stringify(data)}\n\n`);
-      const message = call.tryReserveEvent(bytes.length);
-      if (message === null) return bytes.length;
+      if (!call.hasMemoryFor(bytes)) return 'full';
       if (!response.hasBegun)
         call.exchange.begin(200, {
           'Content-Type': 'text/event-stream',
@@ -123,17 +133,21 @@ async function sendEvents(call: Call, open: () => AsyncIterable<StreamEvent>): P
         });
       response.hasBegun = true;
       call.lastEventId = id;
-      await call.send(bytes, message);
+      const reply = call.prepare(bytes);
+      if (reply.isSpilled) return reply;
+      await call.send(reply);
       call.checkOpen();
     }
-    return null;
+    return 'ended';
   };
   try {
-    for (let bytes = await sendWhileFitting(); bytes !== null; bytes = await sendWhileFitting())
-      await call.awaitEventMemory(bytes);
+    for (let next = await sendWhileFitting(); next !== 'ended'; next = await sendWhileFitting()) {
+      if (next !== 'full') await call.send(next);
+      await call.awaitMemory();
+    }
   } catch (error) {
     if (!response.hasBegun || !isWalrusError(error)) throw error;
-    if (call.budget.isOpen)
-      await call.send(encodeUtf8(`event: failure\ndata: ${JSON.stringify(failureOf(error))}\n\n`));
+    const failure = encodeUtf8(`event: failure\ndata: ${JSON.stringify(failureOf(error))}\n\n`);
+    if (call.budget.isOpen) await call.send(call.prepare(failure));
   }
 }

@@ -1,71 +1,108 @@
-/** A body or a response in transit: its memory, and whether it still moves (docs/adr/0410). */
+/** A body or a response in transit. It is spilled once its memory is scarce (docs/adr/0410). */
+import { ByteWriter } from '../../../base/binary/bytes.ts';
+import type { MemoryPool } from '../../../base/scheduling/memoryPool.ts';
 import { OWN_BYTES_MAX } from '../../../base/scheduling/transferMemory.ts';
-import { REVIEW_MS, type TransferPace } from '../../../base/scheduling/transferPace.ts';
-import type { Clock, Timer } from '../../../base/system/clock.ts';
-import type { MessageMemory } from './messageMemory.ts';
+import { OVERLOADED_MESSAGE } from '../../start/serverContext.ts';
+import type { SpilledMessage } from '../load/spillFile.ts';
+import type { Capacity } from './capacity.ts';
 
-/** A client that moves no byte for longer is disconnected, since it also holds a request's slot. */
+/** A client that moves no byte for longer is stalled. */
 export const HTTP_IDLE_MS_MAX = 30_000;
 
-type Kind = 'body' | 'response' | 'event';
-
-export class Message {
-  readonly #kind: Kind;
-  readonly #pool: MessageMemory;
-  readonly #pace: TransferPace;
+class Message {
+  protected readonly capacity: Capacity;
+  protected readonly pool: MemoryPool;
+  protected spilled: SpilledMessage | null = null;
   #heldBytes = 0;
-  #stopWaiting: (() => void) | null = null;
 
-  constructor(kind: Kind, pool: MessageMemory, pace: TransferPace) {
-    this.#kind = kind;
-    this.#pool = pool;
-    this.#pace = pace;
+  constructor(capacity: Capacity, pool: MemoryPool) {
+    this.capacity = capacity;
+    this.pool = pool;
   }
 
-  /** Holds at least `bytes`, if the client may have them now. */
-  tryHold(bytes: number): boolean {
-    if (bytes <= Math.max(this.#heldBytes, OWN_BYTES_MAX)) return true;
-    const pace = this.#pace.predict(bytes);
-    // An event can wait, so it leaves the part of new clients to responses, which cannot.
-    const hasRoom = this.#pool.hasRoom(this.#kind === 'event' && pace !== 'prompt' ? 'slow' : pace);
-    const isGranted = hasRoom || (this.#kind === 'body' && this.#pool.tryOverdraw(this));
-    if (isGranted) this.hold(bytes);
-    return isGranted;
-  }
-
-  /** Waits until it holds `bytes`, or is released. */
-  wait(bytes: number, onGranted: () => void): void {
-    const tryTake = (): boolean => {
-      const isGranted = this.tryHold(bytes);
-      if (isGranted) onGranted();
-      return isGranted;
-    };
-    if (!tryTake()) this.#stopWaiting = this.#pool.wait(tryTake);
-  }
-
-  /** Holds exactly `bytes`, without asking. */
-  hold(bytes: number): void {
-    this.#pool.add(this, bytes - this.#heldBytes);
-    this.#heldBytes = bytes;
-  }
-
-  /** Reviews the transfer. @returns the function to call when it has ended. */
-  watch(clock: Clock, progress: () => number, onIdle?: () => void): () => void {
-    const plan = (): Timer =>
-      clock.setTimer(REVIEW_MS, () => {
-        timer = plan();
-        this.#pace.review(this.#heldBytes, progress());
-        if (this.#pace.idleMs >= HTTP_IDLE_MS_MAX) onIdle?.();
-      });
-    let timer = plan();
-    return () => {
-      timer.cancel();
-      this.#pace.finish(this.#heldBytes);
-    };
+  get isSpilled(): boolean {
+    return this.spilled !== null;
   }
 
   release(): void {
-    this.#stopWaiting?.();
+    this.spilled?.free();
     this.hold(0);
+  }
+
+  protected hold(bytes: number): void {
+    const addedBytes = bytes - this.#heldBytes;
+    this.#heldBytes = bytes;
+    this.pool.add(addedBytes);
+  }
+
+  protected spillIfScarce(bytesMax: number): void {
+    if (this.#heldBytes > OWN_BYTES_MAX && this.capacity.isScarce(this.pool))
+      this.spilled ??= this.capacity.spill(bytesMax);
+  }
+}
+
+/** Only bytes that have arrived take memory, since announced ones may never come. */
+export class Body extends Message {
+  /** A list of tiny chunks would take far more memory than their bytes. */
+  #bytes = new ByteWriter();
+
+  /** @param bytesMax - Of the whole body. @throws {WalrusError} OVERLOADED */
+  async append(chunk: Uint8Array, bytesMax: number): Promise<void> {
+    const wasFull = this.pool.isFull;
+    this.#bytes.raw(chunk);
+    this.hold(this.#bytes.length);
+    if (this.#bytes.length <= OWN_BYTES_MAX) return;
+    this.spillIfScarce(bytesMax);
+    if (this.spilled !== null) await this.#flush(this.spilled);
+    else if (wasFull) throw this.capacity.overloaded(OVERLOADED_MESSAGE);
+  }
+
+  /** @throws {WalrusError} OVERLOADED, and as `awaitMemory`. */
+  async finish(awaitMemory: (pool: MemoryPool) => Promise<void>): Promise<Uint8Array> {
+    const { spilled, pool } = this;
+    if (spilled === null) return this.#bytes.finish();
+    await this.#flush(spilled);
+    while (pool.isFull) await awaitMemory(pool);
+    this.hold(spilled.unreadBytes);
+    const bytes = await spilled.read(Infinity);
+    if (bytes === null) throw this.capacity.overloaded(OVERLOADED_MESSAGE);
+    return bytes;
+  }
+
+  async #flush(spilled: SpilledMessage): Promise<void> {
+    if (!(await spilled.append([this.#bytes.finish()])))
+      throw this.capacity.overloaded(OVERLOADED_MESSAGE);
+    this.#bytes = new ByteWriter();
+    this.hold(0);
+  }
+}
+
+/** A response or an event. Its sender keeps no other reference to the bytes. */
+export class Reply extends Message {
+  /** Empty once they are spilled. */
+  #parts: Uint8Array[];
+
+  constructor(capacity: Capacity, pool: MemoryPool, bytes: Uint8Array) {
+    super(capacity, pool);
+    this.#parts = [bytes];
+    this.hold(bytes.length);
+    this.spillIfScarce(bytes.length);
+  }
+
+  /** Yields null if the disk has lost the rest. */
+  async *pieces(): AsyncGenerator<Uint8Array | null> {
+    const { spilled } = this;
+    if (spilled === null || !(await this.#store(spilled))) {
+      yield* this.#parts;
+      return;
+    }
+    while (spilled.unreadBytes > 0) yield await spilled.read();
+  }
+
+  async #store(spilled: SpilledMessage): Promise<boolean> {
+    if (!(await spilled.append(this.#parts))) return false;
+    this.#parts = [];
+    this.hold(0);
+    return true;
   }
 }

@@ -199,11 +199,14 @@ test('a tail resumes on another node without a gap or a duplicate, and finds new
   ]);
 });
 
-test('a reader that stalls holds one event, and is disconnected', async () => {
+test('a reader that stalls holds one event, and is disconnected only once tails are scarce', async () => {
   await fill('stalled', numbered(10));
   const tail = http.open('GET /topics/stalled/tail?from=earliest&limit=1', {}, { isStalled: true });
   await http.run(HTTP_IDLE_MS_MAX + 1000);
+  expect(await Promise.race([tail.ended.promise, Promise.resolve('open')])).toBe('open');
+  const others = Array.from({ length: 50 }, () => http.open('GET /topics/stalled/tail'));
   expect([await http.wait(tail.ended.promise), tail.written.length]).toEqual(['aborted', 1]);
+  for (const each of others) each.abort();
 });
 
 test.each<[string, unknown, number]>([

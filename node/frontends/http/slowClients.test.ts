@@ -8,36 +8,48 @@ const GET = 'GET /topics/orders/records?limit=1';
 const VALUE = new Uint8Array(200 * KIB).fill(120);
 const limits = { maxNodeInFlightBytes: 2 * MIB };
 
-test('slow readers stay connected, and leave memory for a prompt one', async () => {
+async function started(canSpill: boolean): Promise<HttpCluster> {
   const http = await new HttpCluster('off', { limits }).start();
-  const prompt = { connection: {} };
-  await http.ok(POST, VALUE);
-  await http.ok(GET, {}, prompt);
-  const sending = { isStalled: true, sendProgress: () => http.nowMs };
-  const slow = Array.from({ length: 40 }, () => http.open(GET, {}, sending));
-  await http.run(1000);
-  expect(new Set(slow.map(({ status }) => status))).toEqual(new Set([200, 429]));
-  const servedCount = slow.filter(({ status }) => status === 200).length;
-  expect(servedCount).toBe(Math.ceil((1.25 * limits.maxNodeInFlightBytes) / VALUE.length));
-  await http.ok(GET, {}, prompt);
-  await http.ok(`${GET}&truncate=10`);
-  await http.ok('GET /topics');
-  await http.run(2 * HTTP_IDLE_MS_MAX);
-  const ends = slow.map(({ ended }) => ended.promise);
-  expect(await Promise.race([...ends, Promise.resolve('open')])).toBe('open');
-});
+  for (const { shared } of http.clients.servers.values())
+    if (!canSpill) shared.memory.context.freeDiskBytes = () => 0;
+  return http;
+}
 
-test('slow bodies take turns, and a prompt one passes them', async () => {
+test.each([
+  [true, 40],
+  [false, Math.ceil(limits.maxNodeInFlightBytes / VALUE.length)],
+])(
+  'with spill space %s, %i slow readers are served and stay connected',
+  async (canSpill, count) => {
+    const http = await started(canSpill);
+    await http.ok(POST, VALUE);
+    const page = await http.ok(GET);
+    const slow = [];
+    for (let i = 0; i < 40; i += 1) {
+      slow.push(http.open(GET, {}, { isStalled: true, sendProgress: () => http.nowMs }));
+      await http.run(50);
+    }
+    expect(slow.map(({ status }) => status)).toEqual(slow.map((_, at) => (at < count ? 200 : 429)));
+    const prompt = http.open(GET);
+    await http.run(200);
+    expect(prompt.status === 200 && prompt.result).toEqual(canSpill && page);
+    await http.ok(`${GET}&truncate=10`);
+    await http.ok('GET /topics');
+    await http.run(2 * HTTP_IDLE_MS_MAX);
+    const ends = slow.slice(0, count).map(({ ended }) => ended.promise);
+    expect(await Promise.race([...ends, Promise.resolve('open')])).toBe('open');
+  },
+);
+
+test('slow bodies beyond the memory are all stored, and a new client passes them', async () => {
   const http = await new HttpCluster('off', { limits }).start();
   const headers = { 'content-length': String(VALUE.length) };
-  const prompt = { headers, connection: {} };
-  await http.ok(POST, VALUE, prompt);
   const rest = Promise.withResolvers<undefined>();
   const slow = Array.from({ length: 20 }, () =>
     http.open(POST, VALUE, { headers, lastByte: rest.promise }),
   );
   await http.run(5000);
-  await http.ok(POST, VALUE, prompt);
+  await http.ok(POST, VALUE);
   rest.resolve(undefined);
   await http.run(2000);
   expect(slow.map(({ status }) => status)).toEqual(slow.map(() => 200));
@@ -57,8 +69,8 @@ test('bytes that are only announced hold nobody up', async () => {
   expect(http.nowMs - startMs).toBeLessThan(500);
 });
 
-test('slow tails take turns within the limit, miss nothing, and let new clients pass', async () => {
-  const http = await new HttpCluster('off', { limits }).start();
+test.each([true, false])('with spill space %s, slow tails miss nothing', async (canSpill) => {
+  const http = await started(canSpill);
   for (let i = 0; i < 3; i += 1) await http.ok(`${POST}?partition=0`, VALUE);
   const line = 'GET /topics/orders/tail?from=earliest&limit=1';
   const unsent: (() => void)[] = [];
@@ -72,11 +84,11 @@ test('slow tails take turns within the limit, miss nothing, and let new clients 
     return tail;
   });
   await http.run(2 * HTTP_IDLE_MS_MAX);
-  await http.ok(GET);
+  if (canSpill) await http.ok(GET);
   const small = http.open(`${line}&truncate=10`);
   await http.run(200);
   expect(small.events).toHaveLength(3);
-  // These still wait, and must take no memory after they have left.
+  // These must take no memory after they have left.
   for (const tail of tails.splice(-12)) tail.abort();
   while (unsent.length > 0) {
     expect((unsent.length - 1) * VALUE.length).toBeLessThan(limits.maxNodeInFlightBytes);

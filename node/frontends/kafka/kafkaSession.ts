@@ -16,7 +16,7 @@ import type { KafkaHeader } from '../../../protocol/kafka/frames.ts';
 import type { Principal } from '../../security/principal.ts';
 import type { Services } from '../../services/services.ts';
 import type { ClientStream } from '../clientStream.ts';
-import { ResponseBudget } from '../../log/read/responseBudget.ts';
+import { type Reservation, ResponseBudget } from '../../log/read/responseBudget.ts';
 import type { KafkaSessionState } from './call.ts';
 import { FetchSessionSlot } from './fetchSessionSlot.ts';
 import { RackRedirects } from './rackRedirects.ts';
@@ -46,8 +46,8 @@ interface Entry {
   received: ReceivedRequest | null;
   /** null: no response yet. */
   response: readonly Uint8Array[] | null;
-  /** The operating system has taken the response. */
-  onSent: (() => void) | undefined;
+  /** What the response holds until the operating system has taken it. */
+  reservation: Reservation | null;
   /** It has been begun, or dropped. */
   onBegun?: () => void;
 }
@@ -234,7 +234,7 @@ export class KafkaSession implements StreamHandlers {
       frame,
       received: null,
       response: null,
-      onSent: undefined,
+      reservation: null,
     };
     const isNext = this.#entries.length === this.#servedCount;
     this.#entries.push(entry);
@@ -349,7 +349,7 @@ export class KafkaSession implements StreamHandlers {
     }
     release?.();
     entry.response = answer;
-    entry.onSent = () => reservation.noteSent();
+    entry.reservation = reservation;
     this.#writeReady();
     reservation.end();
     const durationMs = entry.unreadMs + context.clock.monotonicMs() - startMs;
@@ -390,9 +390,10 @@ export class KafkaSession implements StreamHandlers {
       this.#entries.shift();
       this.#servedCount -= 1;
       this.#add(-first.sizeBytes);
-      const last = response.length - 1;
+      const { reservation } = first;
       for (const [index, part] of response.entries()) {
-        this.#stream.writeUncounted(part, index === last ? first.onSent : undefined);
+        if (index < response.length - 1) this.#stream.writeUncounted(part);
+        else this.#stream.writeUncounted(part, () => reservation?.noteSent(), reservation?.buffers);
       }
     }
     if (this.#servedCount === 0) this.#isAlone = false;

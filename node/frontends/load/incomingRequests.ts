@@ -1,6 +1,7 @@
 /**
  * The request that one connection is sending. Once more than its own allowance has arrived, the
- * rest waits in the socket: first for the write window, then for memory of the announced size.
+ * rest waits in the socket: first for the write window, then for memory of the announced size. If
+ * slow clients hold that, the rest gathers in the spill file, and takes memory once it is complete.
  */
 import { assertDefined } from '../../../base/assert.ts';
 import {
@@ -9,14 +10,17 @@ import {
   type TransferMemory,
 } from '../../../base/scheduling/transferMemory.ts';
 import { PROMPT_MS_MAX, TransferPace } from '../../../base/scheduling/transferPace.ts';
-import type { FrameDecoder } from '../../../protocol/frame.ts';
+import { FRAME_HEADER_BYTES, type FrameDecoder } from '../../../protocol/frame.ts';
 import type { Sender } from './admissionQueue.ts';
 import type { NodeMemory, Transfer, TransferOwner } from './nodeMemory.ts';
+import { SpilledRequest } from './spilledRequest.ts';
 
 export interface RequestOwner extends TransferOwner {
   isUnauthenticated(): boolean;
   /** `mayRead` may have changed. */
   updateReading(): void;
+  /** Passes on bytes that were spilled. */
+  deliver(chunk: Uint8Array): void;
 }
 
 type Arrivals = Pick<FrameDecoder, 'pendingBytes' | 'announcedBytes' | 'frameCount'>;
@@ -30,6 +34,7 @@ interface PartialRequest {
   stopWaiting: (() => void) | null;
   /** It has waited for memory long enough to gather in the socket. */
   wasBuffered: boolean;
+  spilled: SpilledRequest | null;
 }
 
 export class IncomingRequests implements Sender, Transfer {
@@ -54,10 +59,21 @@ export class IncomingRequests implements Sender, Transfer {
     return this.#request?.admittedMs === null;
   }
 
+  get spilledBytes(): number {
+    return this.#request?.spilled ? this.#request.sizeBytes : 0;
+  }
+
+  /** What it holds of the node's memory. */
+  get heldBytes(): number {
+    return this.#request?.pool.heldBytes(this.pace) ?? 0;
+  }
+
   /** A request whose memory others wait for is read even if the session wants no more. */
   get mayRead(): boolean {
     if (this.#request === null) return this.#wantsMore;
     if (this.#node.admission.isPaused(this)) return false;
+    const { spilled } = this.#request;
+    if (spilled !== null) return spilled.missingBytes > 0 && !spilled.isWriting;
     return !this.isWaiting && (this.#wantsMore || this.#request.pool.waitingCount > 0);
   }
 
@@ -69,8 +85,25 @@ export class IncomingRequests implements Sender, Transfer {
 
   /** The most that the next read should take from the socket. */
   get readBytesMax(): number {
+    if (this.#request?.spilled) return this.#request.spilled.pieceBytes;
     if (!this.#node.hasManyConnections) return Infinity;
     return OWN_BYTES_MAX + Math.max(0, (this.#request?.sizeBytes ?? 0) - this.#arrivedBytes);
+  }
+
+  /** @returns false if the chunk goes straight to the session. */
+  trySpill(chunk: Uint8Array): boolean {
+    const spilled = this.#request?.spilled;
+    if (!spilled) return false;
+    spilled.push(chunk);
+    this.owner.updateReading();
+    return true;
+  }
+
+  /** Calls back once the session has all requests that have arrived whole. */
+  whenDelivered(callback: () => void): void {
+    const spilled = this.#request?.spilled;
+    if (spilled?.missingBytes === 0) spilled.onDelivered.push(callback);
+    else callback();
   }
 
   /** A request is complete. @returns how long it had waited to be read. */
@@ -113,7 +146,7 @@ export class IncomingRequests implements Sender, Transfer {
     const { pool, sizeBytes } = request;
     if (pool.tryTake(this.pace, sizeBytes)) {
       this.#admit(request);
-      return this.pace.predict(sizeBytes) !== 'slow';
+      return !this.pace.isExpectedSlow(sizeBytes);
     }
     const sinceMs = this.#nowMs;
     request.stopWaiting = pool.wait(this.pace, sizeBytes, () => {
@@ -131,10 +164,9 @@ export class IncomingRequests implements Sender, Transfer {
     this.owner.onReview(this.isWaiting);
     // Time in which the node does not read is not the client's fault.
     if (this.#request === null || !this.mayRead) return;
-    this.pace.review(
-      this.#request.sizeBytes,
-      this.#arrivedBytes + (this.owner.stream.receiveProgress?.() ?? 0),
-    );
+    const { sizeBytes, spilled } = this.#request;
+    const progress = this.#arrivedBytes - (spilled?.missingBytes ?? 0);
+    this.pace.review(sizeBytes, progress + (this.owner.stream.receiveProgress?.() ?? 0));
     this.#request.pool.reclassify(this.pace);
   }
 
@@ -158,6 +190,7 @@ export class IncomingRequests implements Sender, Transfer {
       admittedMs: null,
       stopWaiting: null,
       wasBuffered: false,
+      spilled: null,
     };
     node.watch(this);
     if (isUnauthenticated) this.onTurn();
@@ -166,7 +199,48 @@ export class IncomingRequests implements Sender, Transfer {
 
   #admit(request: PartialRequest): void {
     request.admittedMs = this.#nowMs;
+    if (request.pool.mustSpill(this.pace)) this.#spill(request);
     this.owner.updateReading();
+  }
+
+  #spill(request: PartialRequest): void {
+    const { pool, sizeBytes } = request;
+    const missingBytes = FRAME_HEADER_BYTES + sizeBytes - this.#arrivedBytes;
+    const message = this.#node.spillFile.allocate(missingBytes);
+    const onWritten = (isStored: boolean): void => {
+      if (this.#request !== request) return;
+      if (!isStored) this.#abandon();
+      else if (spilled.missingBytes > 0 || spilled.isWriting) this.owner.updateReading();
+      else
+        request.stopWaiting = pool.waitToUnspill(this.pace, sizeBytes, () => {
+          void this.#unspill(spilled);
+        });
+    };
+    const spilled = new SpilledRequest(
+      assertDefined(message, 'The grant has found room'),
+      missingBytes,
+      onWritten,
+    );
+    request.spilled = spilled;
+    pool.add(this.pace, -sizeBytes);
+  }
+
+  async #unspill(spilled: SpilledRequest): Promise<void> {
+    const chunks = await spilled.readAll();
+    if (this.#request?.spilled !== spilled) return;
+    if (chunks === null) {
+      this.#abandon();
+      return;
+    }
+    this.#request.spilled = null;
+    for (const chunk of chunks) this.owner.deliver(chunk);
+    spilled.end();
+  }
+
+  /** The disk has lost a part of the request. The client sends it again on a new connection. */
+  #abandon(): void {
+    this.owner.stream.destroy();
+    this.#finish();
   }
 
   /** The request has arrived, or never will. */
@@ -177,7 +251,8 @@ export class IncomingRequests implements Sender, Transfer {
     this.#node.unwatch(this);
     this.#node.admission.arrive(this, request.sizeBytes);
     this.pace.finish(request.sizeBytes, request.wasBuffered);
-    if (request.admittedMs === null) request.stopWaiting?.();
-    else request.pool.add(this.pace, -request.sizeBytes);
+    request.stopWaiting?.();
+    request.pool.add(this.pace, -request.pool.heldBytes(this.pace));
+    request.spilled?.end();
   }
 }

@@ -16,9 +16,11 @@ const LARGE_METADATA = {
   topics: Array.from({ length: 200 }, (_, at) => ({ name: String(at).padEnd(240, 'x') })),
 };
 
+/** Its disk has no space to spare, so nothing is spilled. */
 async function started(nodeCount = 1) {
   const node = await new SecuredNode('off', { limits, nodeCount }).start();
   const { memory } = node.clients.servers.get(node.cluster.machines.at(-1)!)!.shared;
+  memory.context.freeDiskBytes = () => 0;
   const deaf = (length: number) =>
     Array.from({ length }, () => {
       const client = node.kafka();
@@ -31,7 +33,7 @@ async function started(nodeCount = 1) {
 test('stalled readers are closed only for a waiting client, whose small requests pass', async () => {
   const { node, deaf } = await started();
   await node.wait(node.kafka().call(Produce, 9, produceOf(600 * KIB)));
-  const stalled = deaf(2);
+  const stalled = deaf(1);
   for (const each of stalled) each.send(Fetch, 11, fetchFrom(0));
   await node.run(30_000);
   expect(stalled.filter(({ isClosed }) => isClosed)).toEqual([]);

@@ -15,23 +15,18 @@ import {
 import type { ByteStream } from '../../../base/system/network.ts';
 import type { FrontendContext } from '../../start/serverContext.ts';
 import { AdmissionQueue } from './admissionQueue.ts';
+import { type SpillContext, SpillFile } from './spillFile.ts';
 
 /** With more connections, each reads little at a time, and keeps no buffer between requests. */
 const FEW_CONNECTIONS_MAX = 128;
 /** Of the limit, for work that is not the node's main job: descriptions, and logins. */
 const SIDE_SHARE = 1 / 4;
 
-export type MemoryContext = Pick<
-  FrontendContext,
-  'clock' | 'logger' | 'limits' | 'budget' | 'turns' | 'noteBound'
->;
+export type MemoryContext = SpillContext & Pick<FrontendContext, 'budget' | 'turns' | 'noteBound'>;
 
 /** A connection. */
 export interface TransferOwner {
-  readonly stream: Pick<
-    ByteStream,
-    'remoteAddress' | 'pendingBytes' | 'sendProgress' | 'receiveProgress' | 'destroy'
-  >;
+  readonly stream: ByteStream;
   /** The requests that have arrived and are not answered. */
   inFlightBytes(): number;
   /** @param isWaiting - Its request waits to be read. */
@@ -46,6 +41,8 @@ export interface Transfer {
   readonly stallReason: string;
   /** Whether the node keeps the client from sending. */
   readonly isWaiting?: boolean;
+  /** What it has in the spill file. */
+  readonly spilledBytes: number;
   review(): void;
 }
 
@@ -56,6 +53,7 @@ export class NodeMemory {
   readonly requests: TransferMemory;
   /** Apart from the others, so that they keep no user waiting. */
   readonly unauthenticatedRequests: TransferMemory;
+  readonly spillFile: SpillFile;
   readonly admission: AdmissionQueue;
   /** Large descriptions that are being built. */
   readonly descriptions: MemoryPool;
@@ -74,16 +72,19 @@ export class NodeMemory {
     const sideBytes = SIDE_SHARE * limitBytes;
     this.context = context;
     this.#connectionCount = connectionCount;
-    this.responses = new TransferMemory({ limitBytes, clock });
+    this.spillFile = new SpillFile(context);
+    const canSpill = (bytes: number): boolean => this.spillFile.hasRoom(bytes);
+    this.responses = new TransferMemory({ limitBytes, clock, canSpill });
     this.requests = new TransferMemory({
       limitBytes,
       clock,
+      canSpill,
       otherBytes: () => budget.inFlightBytes,
     });
     this.unauthenticatedRequests = new TransferMemory({
       limitBytes: sideBytes,
       clock,
-      fixedPace: 'slow',
+      trustsNobody: true,
     });
     this.#pools = [this.responses, this.requests, this.unauthenticatedRequests];
     this.admission = new AdmissionQueue(budget, limitBytes, clock);
@@ -122,6 +123,7 @@ export class NodeMemory {
       for (const transfer of [...this.#transfers.values()]) transfer.review();
       for (const pool of this.#pools) this.#reviewPool(pool);
       this.#freeQueuedRequests();
+      this.#freeSpillSpace();
       this.#isReviewPlanned = false;
       this.#planReview();
     });
@@ -136,6 +138,18 @@ export class NodeMemory {
     pool.serveSoon();
   }
 
+  /** Closes one stalled connection for each message that finds the spill file full. */
+  #freeSpillSpace(): void {
+    const file = this.spillFile;
+    const unserved = [this.requests, this.responses]
+      .flatMap((pool) => pool.sizesBehindSlow())
+      .filter((bytes) => bytes <= file.limitBytes && !file.hasRoom(bytes));
+    const obstacles = [...this.#transfers.values()]
+      .filter(({ pace, spilledBytes }) => pace.isStalled && spilledBytes > 0)
+      .slice(0, unserved.length);
+    for (const transfer of obstacles) this.#close(transfer, transfer.spilledBytes, 'spill space');
+  }
+
   /** Unread responses also hold up the requests behind them, which take memory too. */
   #freeQueuedRequests(): void {
     const { budget, limits } = this.context;
@@ -144,18 +158,18 @@ export class NodeMemory {
     for (const [pace, transfer] of this.#transfers) {
       if (excessBytes < 0) return;
       const bytes = transfer.owner.inFlightBytes();
-      if (!pace.isStalled || this.responses.heldBytes(pace) === 0 || bytes <= OWN_BYTES_MAX)
-        continue;
+      const isUnread = pace.isStalled && transfer.owner.stream.pendingBytes > 0;
+      if (!isUnread || bytes <= OWN_BYTES_MAX) continue;
       this.#close(transfer, bytes);
       excessBytes -= bytes;
     }
   }
 
-  #close({ owner, pace, stallReason }: Transfer, heldBytes: number): void {
+  #close({ owner, pace, stallReason }: Transfer, heldBytes: number, what = 'memory'): void {
     const { clock, logger } = this.context;
     this.context.noteBound('StalledClients');
     if (this.#logThrottle.allows(clock.monotonicMs()))
-      logger.log('warn', 'closing a stalled connection: others need its memory', {
+      logger.log('warn', `closing a stalled connection: others need its ${what}`, {
         peer: owner.stream.remoteAddress,
         reason: stallReason,
         idleMs: pace.idleMs,

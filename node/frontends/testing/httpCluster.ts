@@ -35,7 +35,6 @@ interface Sending {
   readonly sendProgress?: () => number;
   /** When the body's last byte arrives. */
   readonly lastByte?: Promise<unknown>;
-  readonly connection?: object;
 }
 
 /** Credentials for a request. */
@@ -48,7 +47,6 @@ export class FakeExchange implements Exchange {
   readonly url: string;
   readonly remoteAddress: string;
   readonly isPrivate: boolean;
-  readonly connection: object;
   readonly written: Uint8Array[] = [];
   readonly ended = Promise.withResolvers<'ended' | 'aborted'>();
   readonly #body: Uint8Array;
@@ -61,7 +59,6 @@ export class FakeExchange implements Exchange {
     [this.method = '', this.url = ''] = line.split(' ');
     this.#body = body instanceof Uint8Array ? body : encodeUtf8(JSON.stringify(body ?? {}));
     this.#sending = sending;
-    this.connection = sending.connection ?? {};
     this.remoteAddress = `${sending.host ?? 'browser'}:1`;
     this.isPrivate = sending.isPrivate ?? true;
   }

@@ -25,7 +25,6 @@ export function exchangeOf(request: Request, response: Response, sender: Sender)
     url: request.url,
     basePath: basePathOf(request),
     ...sender,
-    connection: socket,
     sendProgress: () => progress.read(),
     header: (name) => request.get(name),
     async *body() {

@@ -42,8 +42,23 @@ export const OVERLOAD_BUGS: readonly PlantedBug[] = [
     changes: [
       {
         file: 'base/scheduling/transferMemory.ts',
-        find: 'this.#options.fixedPace ?? client.predict(bytes)',
-        replace: "'slow'",
+        find: "isTrusted ? 'prompt' : 'unproven'",
+        replace: "'unproven'",
+      },
+    ],
+  },
+  {
+    name: 'NothingSpilled',
+    rule: 'O2',
+    what: 'a new client waits for the memory that slow ones hold',
+    foundBy: ['WaitsEnd'],
+    focus: 'crowd',
+    seeds: 20,
+    changes: [
+      {
+        file: 'base/scheduling/transferMemory.ts',
+        find: 'this.#options.canSpill?.(totalBytes) === true',
+        replace: 'false',
       },
     ],
   },

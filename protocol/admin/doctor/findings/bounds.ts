@@ -29,7 +29,7 @@ const BOUNDS = {
   },
   ClientMemory: {
     what: 'let clients wait for memory for over 10 s',
-    why: 'Slow clients take turns in a part of the memory. Raise maxNodeInFlightBytes, or use smaller batches',
+    why: 'Slow clients take turns in a part of the memory, and so do new ones while the spill file is full or the disk is low on space. Raise maxNodeInFlightBytes, or use smaller batches',
     command: 'walrus cluster clients',
   },
   StalledClients: {
