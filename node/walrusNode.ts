@@ -474,6 +474,7 @@ export class WalrusNode {
       rpc,
       host,
       starvation,
+      transport: world.transport,
       space,
       session,
       segments,

@@ -77,6 +77,7 @@ export class Heartbeat implements NodeSession {
   #alive: ReadonlySet<NodeId> = new Set();
   #staying: ReadonlySet<NodeId> = new Set();
   #damaged: readonly DamagedCopy[] = [];
+  damagedSegments: ReadonlySet<SegmentId> = new Set();
   readonly #livenessListeners: (() => void)[] = [];
   #refusal: WalrusError | null = null;
   #isStopped = false;
@@ -194,6 +195,7 @@ export class Heartbeat implements NodeSession {
     if (this.#isStopped) return;
     this.#noteLiveness(answer);
     this.#damaged = answer.damagedCopies;
+    this.damagedSegments = new Set(this.#damaged.map(({ segmentId }) => segmentId));
     if (this.isFresh) this.#renew(untilMs);
     else if (this.#coming !== null && this.#options.clock.monotonicMs() < this.#coming.untilMs) {
       this.#coming.untilMs = Math.max(this.#coming.untilMs, untilMs);

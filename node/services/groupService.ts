@@ -12,7 +12,11 @@ import type {
 import type { ListGroupsResponse } from '../../protocol/client/listGroups.ts';
 
 import { groupNotFound } from '../coordinators/groups/committedOffsets.ts';
-import type { GroupDescription } from '../coordinators/groups/group.ts';
+import type {
+  GenerationClaim,
+  GroupDescription,
+  GroupProblem,
+} from '../coordinators/groups/group.ts';
 import { checkGroupLevel } from '../coordinators/groups/groupLevel.ts';
 import { type GroupType, groupTypeOf } from '../coordinators/groups/groupType.ts';
 import { describeStored } from '../coordinators/groups/restoreGroup.ts';
@@ -49,6 +53,8 @@ export interface GroupView {
    * @throws {WalrusError} NOT_LEADER except on the coordinator.
    */
   members(): Promise<GroupDescription | null>;
+  /** Why a member may not read the offsets; null if it may. */
+  checkReader(claim: GenerationClaim): Promise<GroupProblem | null>;
   /**
    * The committed offsets by topic and partition. Every node has them.
    * @param topics - Each one needs Describe. null for all that the principal may describe.
@@ -160,6 +166,7 @@ export class GroupService extends Service {
         this.guard.authorize(principal, 'DescribeGroup', onTopics('Describe', assigned ?? []));
         return found;
       },
+      checkReader: (claim) => coordinator.checkReader(group, claim),
       offsets: (topics) => this.#offsetsIn(principal, group, topics),
     };
   }

@@ -8,6 +8,7 @@ import type { PartitionName } from '../log/router.ts';
 import { defaultReplication } from '../state/queries.ts';
 import type { Metadata } from '../state/types.ts';
 import type { Backend } from './backend.ts';
+import { hasStopped } from './replicaSets.ts';
 import { TopicIds } from './topicIds.ts';
 
 const CATCH_UP_MS = 1000;
@@ -54,6 +55,11 @@ export class NodeInfo {
   /** Whether clients should avoid a node. */
   isDegraded(nodeId: number): boolean {
     return this.#backend.context.parts.health.isDegraded(nodeId);
+  }
+
+  /** Whether a node that still counts as alive has just stopped cleanly. */
+  hasStopped(nodeId: number): boolean {
+    return hasStopped(this.#backend.context.parts, nodeId as NodeId);
   }
 
   /** Whether this node's clients are better served by one that is well. */

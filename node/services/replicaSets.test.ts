@@ -1,10 +1,11 @@
 import { expect, test } from '@jest/globals';
-import { nodeId } from '../../base/units.ts';
+import { nodeId, offset, segmentId } from '../../base/units.ts';
 import {
   TestCluster,
   close,
   createTopic,
   place,
+  places,
   plan,
   registration,
 } from '../state/testing/fixture.ts';
@@ -56,12 +57,47 @@ test.each([
       { type: 'MarkDiskLost', diskId: place(node).diskId },
       registration(place(node, 1), 1),
     );
-  const { state: metadata } = cluster;
-  const isUp = (id: number): boolean => down.every((each) => each !== id);
-  const sets = new ReplicaSets(
-    { clock: { monotonicMs: () => 0 }, metadata, isUp },
-    metadata.topics.get('t')!,
-  );
-  const { replicaNodes, inSyncNodes } = sets.of(cluster.segment(2), nodeId(open[0]!));
-  expect(`${replicaNodes.join()} / ${inSyncNodes.join()}`).toBe(shown);
+  expect(show(cluster, 2, { down })).toBe(shown);
 });
+
+test('the ISR is that of the weakest segment, and empty if that cannot be read', () => {
+  const cluster = new TestCluster(5);
+  cluster.ok(
+    createTopic('t', plan(1, 1, 2, 3)),
+    close(1, { next: plan(2, 3, 4, 5) }),
+    close(2, { next: plan(3, 1, 2), endOffset: offset(200), replicas: places(3, 4, 5) }),
+  );
+  expect(show(cluster, 3, { down: [3, 4] })).toBe('1,3,4 / 1');
+  expect(show(cluster, 3, { down: [3, 4, 5] })).toBe('1,3,4 / ');
+});
+
+test('a damaged replica is not in sync', () => {
+  const cluster = new TestCluster(3);
+  cluster.ok(createTopic('t', plan(1, 1, 2, 3)), close(1, { next: plan(2, 1, 2, 3) }));
+  expect(show(cluster, 2, { damaged: [2] })).toBe('1,2,3 / 1,3');
+  expect(show(cluster, 2, { damaged: [1, 2, 3] })).toBe('1,2,3 / ');
+});
+
+let nowMs = 0;
+
+/** Returns `replicas / ISR`. The damage is in segment 1. */
+function show(
+  cluster: TestCluster,
+  openId: number,
+  { down = [], damaged = [] }: Record<string, readonly number[]>,
+): string {
+  const { state: metadata } = cluster;
+  const sources = {
+    clock: { monotonicMs: () => (nowMs += 10_000) },
+    metadata,
+    isUp: (id: number) => !down.includes(id),
+    damage: {
+      damagedSegments: new Set(damaged.map(() => segmentId(1))),
+      damagedNodes: () => damaged.map(nodeId),
+    },
+  };
+  const open = cluster.segment(openId);
+  const sets = new ReplicaSets(sources, metadata.topics.get('t')!);
+  const { replicaNodes, inSyncNodes } = sets.of(open, open.leader.nodeId);
+  return `${replicaNodes.join()} / ${inSyncNodes.join()}`;
+}

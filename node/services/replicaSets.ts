@@ -1,9 +1,11 @@
 /**
  * A partition's replicas and ISR, as Kafka's tools expect them: one set for all its segments. It is
  * that of the open segment, but has fewer members in sync while an older segment lacks a replica.
+ * While one has none, the ISR is empty. The leader stays, because newer records are still served.
  */
 import type { Clock } from '../../base/system/clock.ts';
 import type { NodeId, SegmentId } from '../../base/units.ts';
+import type { Heartbeat } from '../segments/heartbeat.ts';
 import type { ServerContext } from '../start/serverContext.ts';
 import type { IndexedMetadata } from '../state/mutableMetadata.ts';
 import { registeredAddress } from '../state/queries.ts';
@@ -23,6 +25,17 @@ export interface ReplicaSetSources {
   readonly clock: Pick<Clock, 'monotonicMs'>;
   readonly metadata: IndexedMetadata;
   readonly isUp: (id: NodeId) => boolean;
+  readonly damage: Pick<Heartbeat, 'damagedSegments' | 'damagedNodes'>;
+}
+
+/** Whether a node has drained and closed its port. It counts as alive until its session ends. */
+export function hasStopped(
+  { session, metadata, transport }: ServerContext['parts'],
+  id: NodeId,
+): boolean {
+  if (!session.aliveNodeIds.has(id) || session.stayingNodeIds.has(id)) return false;
+  const address = metadata.state.nodes.get(id)?.peerAddress;
+  return address !== undefined && transport.isRefusing?.(address) === true;
 }
 
 /** What this node knows now. */
@@ -33,8 +46,10 @@ export function replicaSetSources({
   const { aliveNodeIds } = parts.session;
   // A node that has just started has not heard who is alive.
   const isUp = (id: NodeId): boolean =>
-    aliveNodeIds.has(id) || aliveNodeIds.size === 0 || id === parts.self.nodeId;
-  return { clock, metadata: parts.metadata.state, isUp };
+    (aliveNodeIds.has(id) && !hasStopped(parts, id)) ||
+    aliveNodeIds.size === 0 ||
+    id === parts.self.nodeId;
+  return { clock, metadata: parts.metadata.state, isUp, damage: parts.session };
 }
 
 /** Whether a segment lacks a replica now. Its record only says whether it was given too few. */
@@ -65,7 +80,9 @@ export class ReplicaSets {
     const down = [...nodes.values()].filter(({ nodeId }) => !sources.isUp(nodeId));
     this.#downNodes = down.map(({ nodeId }) => nodeId);
     const onDown = down.flatMap(({ diskId }) => segmentsByDisk.get(diskId) ?? []);
-    this.#suspects = [underReplicated, ...onDown].filter(({ size }) => size > 0);
+    this.#suspects = [underReplicated, sources.damage.damagedSegments, ...onDown].filter(
+      ({ size }) => size > 0,
+    );
   }
 
   /** @param leader - The advertised leader. */
@@ -73,7 +90,7 @@ export class ReplicaSets {
     const { metadata, isUp } = this.#sources;
     const factor = factorOf(this.#topic);
     const members = shownMembers(open, leader, factor);
-    const short = this.#oldestShort(open.partition);
+    const short = this.#weakestSegment(open.partition);
     if (short === undefined) return { replicaNodes: members, inSyncNodes: members.filter(isUp) };
     const holders = this.#holdersOf(short);
     const rank = (id: NodeId): number => (id === leader ? 0 : holders.includes(id) ? 1 : 2);
@@ -86,33 +103,43 @@ export class ReplicaSets {
     const shown = [...new Set(byNeed)].filter((id) => metadata.nodes.has(id)).slice(0, factor);
     return {
       replicaNodes: [...new Set([...members.filter((id) => shown.includes(id)), ...shown])],
-      inSyncNodes: members.filter((id) => best.includes(id)),
+      inSyncNodes: holders.length === 0 ? [] : members.filter((id) => best.includes(id)),
     };
   }
 
-  #oldestShort(partition: number): SegmentRecord | undefined {
+  /** The oldest of the segments with the fewest replicas, if it has too few. */
+  #weakestSegment(partition: number): SegmentRecord | undefined {
     const record = this.#topic.partitions[partition];
     if (record === undefined || this.#suspects.length === 0) return undefined;
     const { clock, metadata } = this.#sources;
     const atMs = clock.monotonicMs();
     let search = searches.get(record);
     if (search === undefined || atMs - search.atMs > SEARCH_AGE_MS_MAX) {
-      search = { atMs, found: record.segments.find((id) => this.#isShort(id)) };
+      search = { atMs, found: this.#search(record) };
       searches.set(record, search);
     }
     return search.found === undefined ? undefined : metadata.segments.get(search.found);
   }
 
-  #isShort(id: SegmentId): boolean {
-    if (!this.#suspects.some((ids) => ids.has(id))) return false;
-    const segment = this.#sources.metadata.segments.get(id);
-    return segment !== undefined && this.#holdersOf(segment).length < factorOf(this.#topic);
+  #search({ segments }: PartitionRecord): SegmentId | undefined {
+    let weakest: SegmentId | undefined;
+    let fewest = factorOf(this.#topic);
+    for (const id of segments) {
+      if (!this.#suspects.some((ids) => ids.has(id))) continue;
+      const segment = this.#sources.metadata.segments.get(id);
+      const count = segment === undefined ? fewest : this.#holdersOf(segment).length;
+      if (count < fewest) [weakest, fewest] = [id, count];
+    }
+    return weakest;
   }
 
-  #holdersOf({ ensemble }: SegmentRecord): readonly NodeId[] {
-    const { metadata, isUp } = this.#sources;
+  #holdersOf({ segmentId, ensemble }: SegmentRecord): readonly NodeId[] {
+    const { metadata, isUp, damage } = this.#sources;
+    const damaged = damage.damagedSegments.has(segmentId) ? damage.damagedNodes(segmentId) : [];
     const holds = (place: ReplicaPlace): boolean =>
-      isUp(place.nodeId) && registeredAddress(metadata, place) !== null;
+      isUp(place.nodeId) &&
+      !damaged.includes(place.nodeId) &&
+      registeredAddress(metadata, place) !== null;
     return ensemble.filter(holds).map(({ nodeId }) => nodeId);
   }
 }

@@ -1,4 +1,5 @@
 /** What a node consists of once it has started. */
+import type { PeerTransport } from '../../base/system/network.ts';
 import type { RemoteAccess } from '../segments/tiering/remoteAccess.ts';
 import type { Tiering } from '../segments/tiering/tiering.ts';
 import type { DiskIdentity } from '../storage/types.ts';
@@ -32,6 +33,7 @@ export interface NodeParts extends TransactionParts {
   readonly identity: DiskIdentity;
   readonly self: ReplicaPlace;
   readonly rpc: TransportPeerRpc;
+  readonly transport: Pick<PeerTransport, 'isRefusing'>;
   readonly storage: StorageEngine;
   readonly space: DiskSpace;
   readonly host: ReplicaHost;

@@ -90,6 +90,7 @@ interface Use {
 
 export class TransactionTable {
   readonly #byId = new Map<string, TransactionalId>();
+  readonly #producerIds = new Set<number>();
   readonly #unfinished = new Set<string>();
   /** By `partitionKey`, then by producer id. */
   readonly #byPartition = new Map<string, Map<number, Use>>();
@@ -98,6 +99,11 @@ export class TransactionTable {
 
   get byId(): ReadonlyMap<string, TransactionalId> {
     return this.#byId;
+  }
+
+  /** The current producer id of each transactional id. */
+  get producerIds(): ReadonlySet<number> {
+    return this.#producerIds;
   }
 
   /** The ids with an open or decided transaction. */
@@ -141,8 +147,17 @@ export class TransactionTable {
     if (record?.open) this.#stage(id, record.open, 1);
     if (come.length > 0) this.#unfinished.add(id);
     else this.#unfinished.delete(id);
+    this.#store(id, before, record);
+  }
+
+  #store(id: string, before: TransactionalId | undefined, record: TransactionalId | null): void {
+    if (before !== undefined && before.producerId !== record?.producerId)
+      this.#producerIds.delete(before.producerId);
     if (record === null) this.#byId.delete(id);
-    else this.#byId.set(id, record);
+    else {
+      this.#byId.set(id, record);
+      this.#producerIds.add(record.producerId);
+    }
   }
 
   #count(transactionalId: string, { producerId, partitions }: Transaction, change: 1 | -1): void {

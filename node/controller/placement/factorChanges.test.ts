@@ -113,7 +113,7 @@ test('Kafka clients read back an even factor, and change it by a reassignment', 
     (await world.via()(ListPartitionReassignments, 0, { topics: null })).topics.length;
   expect([await shown(), segmentsOf(name)[0]!.ensemble.length]).toEqual([[2, 2], 3]);
   expect(await reassign([1, 2, 3, 9], 0)).toEqual([K.INVALID_REPLICA_ASSIGNMENT]);
-  expect(await reassign([1, 2, 3, 4], 0)).toEqual([0]);
+  expect(await reassign([1, 2, 3, 4], 0, 7)).toEqual([0, K.UNKNOWN_TOPIC_OR_PARTITION]);
   expect(await moving()).toBe(1);
   await world.run(6000);
   expect([await shown(), await moving()]).toEqual([[4, 4], 0]);

@@ -19,7 +19,7 @@ import type { MetadataChange } from '../../state/change.ts';
 import type { CommittedOffset, OffsetsCommit } from '../../state/commands.ts';
 import { checkLevel } from '../../state/featureLevel.ts';
 import type { Metadata } from '../../state/types.ts';
-import { memberHeartbeat } from './assigned/assignedGroup.ts';
+import { AssignedGroup, memberHeartbeat } from './assigned/assignedGroup.ts';
 import { type HeartbeatResult, MEMBER_EPOCH, type MemberHeartbeat } from './assigned/member.ts';
 import type { JoinRequest, JoinResult, SyncRequest, SyncResult } from './classic/messages.ts';
 import { groupTypeOf } from './groupType.ts';
@@ -229,6 +229,16 @@ export class GroupCoordinator {
     });
     if (problem === 'STALE_EPOCH') return 'ILLEGAL_GENERATION'; // producers know only this one
     return problem === null || problem === 'REBALANCING' ? checkedAt : problem;
+  }
+
+  /** Checks a member of a consumer group that reads offsets. Other nodes serve it unchecked. */
+  checkReader(name: string, claim: GenerationClaim): Promise<GroupProblem | null> {
+    return this.#untilConfirmed(name, () => {
+      const group = this.#groups.get(name)?.group;
+      return Promise.resolve(
+        group instanceof AssignedGroup ? group.validateOffsetFetch(claim) : null,
+      );
+    });
   }
 
   async #untilConfirmed(

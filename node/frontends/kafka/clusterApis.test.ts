@@ -97,12 +97,13 @@ describe('in a healthy cluster', () => {
       [K.ELECTION_NOT_NEEDED, K.UNKNOWN_TOPIC_OR_PARTITION],
     ]);
     const current = stage.segments()[1]!.ensemble.map(({ nodeId }) => nodeId);
-    const partitions = [current, [1, 2, 99], null].map((replicas) => ({ replicas }));
+    const partitions = [current, [1, 2, 99], [], null].map((replicas) => ({ replicas }));
     const { responses } = await stage.call(AlterPartitionReassignments, {
       topics: [{ name: TOPIC, partitions }],
     });
     expect(responses[0]!.partitions.map(({ errorCode }) => errorCode)).toEqual([
       0,
+      K.INVALID_REPLICA_ASSIGNMENT,
       K.INVALID_REPLICA_ASSIGNMENT,
       K.NO_REASSIGNMENT_IN_PROGRESS,
     ]);
@@ -156,6 +157,26 @@ test('a dead node is fenced, and its only replica cannot be elected', async () =
   const { brokers } = await stage.call(DescribeCluster, { includeFencedBrokers: true });
   expect(brokers.filter(({ isFenced }) => isFenced)).toMatchObject([{ brokerId: nodeId }]);
   expect((await stage.call(DescribeCluster, {})).brokers).toHaveLength(4);
+});
+
+test('a clean stop shows at once, and empties the ISR of a partition with one replica', async () => {
+  stage = await new KafkaCluster().start(1, 1);
+  const { nodeId } = stage.segments()[0]!.leader;
+  await stage.cluster.run(3000);
+  const stopping = stage.node(nodeId);
+  stopping.parts!.drain.begin();
+  await stage.cluster.run(3000);
+  const described = () => stage.call(Metadata, { topics: [{ name: TOPIC }] });
+  expect((await described()).brokers).toHaveLength(5);
+  stage.cluster.kill(stopping);
+  const { brokers, topics } = await described();
+  expect(stage.node().parts!.session.aliveNodeIds).toContain(nodeId);
+  expect(brokers).toHaveLength(4);
+  expect(topics[0]!.partitions).toMatchObject([{ errorCode: K.NONE, isrNodes: [] }]);
+  await stage.produce(2000);
+  stage.cluster.start(stopping);
+  await stage.cluster.run(5000);
+  expect((await described()).topics[0]!.partitions[0]!.isrNodes).toHaveLength(1);
 });
 
 test('UpdateFeatures finalizes an upgrade, and never takes it back', async () => {

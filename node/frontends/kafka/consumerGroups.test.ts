@@ -92,3 +92,50 @@ test("a member without a consumer's subscription shares no group with the consum
   await node.wait(other.call(KAFKA_APIS.LeaveGroup, 0, { groupId: 'readers', memberId }));
   expect(await beat('a', JOIN)).toMatchObject({ errorCode: K.NONE });
 });
+
+test.each([[['orders']], [[]]])(
+  'a member that subscribes to %j owns a partition until it has revoked it',
+  async (topics) => {
+    const { node, other, beat, countOf } = await start();
+    const owners = async () => {
+      const { groups } = await node.wait(
+        other.call(KAFKA_APIS.ConsumerGroupDescribe, 0, { groupIds: ['readers'] }),
+      );
+      return groups[0]!.members.flatMap(({ memberId, assignment }) =>
+        assignment.topicPartitions.map(() => memberId),
+      );
+    };
+    await beat('b', { ...JOIN, serverAssignor: 'range' });
+    await beat('a', { ...JOIN, subscribedTopicNames: topics });
+    expect(await countOf('b', { memberEpoch: 2, subscribedTopicNames: topics })).toBe(0);
+    expect(await owners()).toEqual(['b']);
+    await beat('b', { memberEpoch: 2, topicPartitions: [] });
+    expect(await owners()).toEqual([]);
+  },
+);
+
+test('OffsetFetch rejects an unknown member and a stale epoch, but no administrator', async () => {
+  const { node, other, beat } = await start();
+  const { memberEpoch } = await beat('a', JOIN);
+  const groups = [
+    { memberId: 'a', memberEpoch },
+    { memberId: 'a', memberEpoch: memberEpoch - 1 },
+    { memberId: 'b', memberEpoch },
+    {},
+  ].map((claim) => ({ groupId: 'readers', ...claim }));
+  const response = await node.wait(other.call(KAFKA_APIS.OffsetFetch, 9, { groups }));
+  expect(response.groups.map(({ errorCode }) => errorCode)).toEqual([
+    K.NONE,
+    K.STALE_MEMBER_EPOCH,
+    K.UNKNOWN_MEMBER_ID,
+    K.NONE,
+  ]);
+});
+
+test('a static member may join again without its instance id, but not with another', async () => {
+  const { beat } = await start();
+  const codes = [];
+  for (const instanceId of ['one', null, 'two'])
+    codes.push((await beat('a', { ...JOIN, instanceId })).errorCode);
+  expect(codes).toEqual([K.NONE, K.NONE, K.FENCED_INSTANCE_ID]);
+});

@@ -49,7 +49,8 @@ async function describe(name: PartitionName, call: KafkaCall): Promise<Partition
       producerEpoch: entry.epoch,
       lastSequence: sequenceAfter(nextSequenceOf(entry), -1),
       lastTimestamp: entry.lastTimestampMs,
-      coordinatorEpoch: -1,
+      // The metadata is the only coordinator. Tools pass its epoch on to abort a transaction.
+      coordinatorEpoch: entry.isTransactional ? 0 : -1,
       currentTxnStartOffset: entry.openSince ?? -1,
     }));
     return { activeProducers };

@@ -76,6 +76,9 @@ export async function offsetFetch(
 interface WantedGroup {
   readonly groupId: string;
   readonly topics: WantedTopics | null;
+  /** Only members of consumer groups (KIP-848) name themselves. */
+  readonly memberId?: string | null;
+  readonly memberEpoch?: number;
   /** An offset that a transaction is about to replace will not do (T5). */
   readonly requireStable: boolean;
 }
@@ -101,10 +104,15 @@ function failedGroup(
 }
 
 async function offsetsOf(
-  { groupId: group, topics: wanted, requireStable }: WantedGroup,
+  { groupId: group, topics: wanted, requireStable, memberId, memberEpoch = -1 }: WantedGroup,
   call: KafkaCall,
 ) {
   const view = call.services.groups.view(call.principal, group);
+  if (memberEpoch >= 0) {
+    const claim = { memberId: memberId ?? '', instanceId: null, generation: memberEpoch };
+    const problem = await view.checkReader(claim);
+    if (problem !== null) return { errorCode: numberOf(problem) };
+  }
   const { committed, staged } = await view.offsets(wanted?.map(({ name }) => name) ?? null);
   const unstable = new Set(
     requireStable ? staged.map(({ topic, partition }) => `${topic}/${partition}`) : [],

@@ -46,7 +46,7 @@ export async function metadata(request: Request, call: KafkaCall): Promise<Respo
       }),
     };
   });
-  const listed = withoutDegraded(brokers, topics, call);
+  const listed = withoutUnfit(brokers, topics, call);
   return {
     brokers: listed,
     ...clusterOf(request, listed, call),
@@ -56,14 +56,16 @@ export async function metadata(request: Request, call: KafkaCall): Promise<Respo
 }
 
 /** Clients send some requests to any listed broker. */
-function withoutDegraded(
+function withoutUnfit(
   brokers: readonly Broker[],
   topics: readonly Topic[],
   { services }: KafkaCall,
 ): readonly Broker[] {
   const leads = (nodeId: number): boolean =>
     topics.some(({ partitions = [] }) => partitions.some(({ leaderId }) => leaderId === nodeId));
-  const kept = brokers.filter(({ nodeId }) => !services.node.isDegraded(nodeId) || leads(nodeId));
+  const isUnfit = (id: number): boolean =>
+    services.node.isDegraded(id) || services.node.hasStopped(id);
+  const kept = brokers.filter(({ nodeId }) => !isUnfit(nodeId) || leads(nodeId));
   return kept.length > 0 ? kept : brokers;
 }
 
@@ -156,7 +158,9 @@ async function brokersOf({ services, principal }: KafkaCall): Promise<{
   return {
     all: answer.nodes.map(brokerOf),
     brokers: alive.map(brokerOf),
-    aliveIds: new Set(alive.map(({ nodeId }) => nodeId)),
+    aliveIds: new Set(
+      alive.map(({ nodeId }) => nodeId).filter((id) => !services.node.hasStopped(id)),
+    ),
   };
 }
 

@@ -2,7 +2,7 @@
  * Kafka's requests about replicas and leaders. Walrus places both automatically, segment by
  * segment, so these report what it does. A reassignment can only change the number of replicas.
  */
-import { WalrusError } from '../../../base/errors.ts';
+import { assertDefined } from '../../../base/assert.ts';
 import type { RequestOf, ResponseOf } from '../../../protocol/kafka/api.ts';
 import { KAFKA_ERROR } from '../../../protocol/kafka/errors.ts';
 import type { alterPartitionReassignments as alterApi } from '../../../protocol/kafka/messages/alterPartitionReassignments.ts';
@@ -70,55 +70,71 @@ export async function alterPartitionReassignments(
         replicas,
         placement: byName.get(`${name}/${partitionIndex}`),
       }));
-      const changes = wanted.some(
-        ({ replicas, placement }) =>
-          replicas !== null &&
-          placement?.replicas !== undefined &&
-          replicas.length !== placement.factor,
+      const outcomes = await reassignTopic(wanted, allowReplicationFactorChange, call, (factor) =>
+        editor.setReplicationFactor(name, factor),
       );
-      const outcome = changes
-        ? await orFailure(call, async () => {
-            await editor.setReplicationFactor(
-              name,
-              newFactor(wanted, allowReplicationFactorChange, call),
-            );
-            return { errorCode: K.NONE };
-          })
-        : null;
-      responses.push({
-        name,
-        partitions: wanted.map(({ partitionIndex, placement, replicas }) => ({
-          partitionIndex,
-          ...(outcome ?? reassign(placement, replicas)),
-        })),
-      });
+      responses.push({ name, partitions: outcomes });
     }
     return { allowReplicationFactorChange, responses };
   });
 }
 
 interface Wanted {
+  readonly partitionIndex: number;
   readonly replicas: readonly number[] | null;
   readonly placement: PartitionPlacement | undefined;
 }
 
+/** The valid changes of the factor have one outcome. Every other partition has its own. */
+async function reassignTopic(
+  wanted: readonly Wanted[],
+  mayChangeFactor: boolean,
+  call: KafkaCall,
+  setFactor: (factor: number) => Promise<unknown>,
+): Promise<(Outcome & Pick<Wanted, 'partitionIndex'>)[]> {
+  const own = wanted.map((each) => decideAlone(each, mayChangeFactor, call));
+  const changes = wanted.filter((_, at) => own[at] === null);
+  const shared = await orFailure(call, async () => {
+    if (changes.length > 0) await setFactor(newFactor(changes, call));
+    return { errorCode: K.NONE };
+  });
+  return wanted.map(({ partitionIndex }, at) => ({ partitionIndex, ...(own[at] ?? shared) }));
+}
+
+/** @returns null for a valid change of the factor. */
+function decideAlone(
+  { replicas, placement }: Wanted,
+  mayChangeFactor: boolean,
+  call: KafkaCall,
+): Outcome | null {
+  if (
+    replicas === null ||
+    placement?.replicas === undefined ||
+    replicas.length === placement.factor
+  )
+    return reassign(placement, replicas);
+  if (!mayChangeFactor) {
+    return {
+      errorCode: K.INVALID_REPLICATION_FACTOR,
+      errorMessage: 'The request does not allow another replication factor',
+    };
+  }
+  try {
+    checkAssignments(call.services.node.metadata, [{ brokerIds: replicas }], replicas.length);
+    return null;
+  } catch (error) {
+    return failureOf(call, error);
+  }
+}
+
 /**
  * A topic has one factor. Some partitions may raise it, but only all together may lower it.
- * @throws {WalrusError} INVALID_REPLICATION, PARTITION_NOT_FOUND
+ * @throws {WalrusError} INVALID_REPLICATION
  */
-function newFactor(wanted: readonly Wanted[], isAllowed: boolean, { services }: KafkaCall): number {
+function newFactor(wanted: readonly Wanted[], { services }: KafkaCall): number {
   const factor = wanted[0]?.replicas?.length ?? 0;
   const named = new Set(wanted.map(({ placement }) => placement));
-  const [first] = named;
-  if (first === undefined || wanted.some(({ placement }) => placement?.replicas === undefined)) {
-    throw new WalrusError('PARTITION_NOT_FOUND', 'The reassignment names an unknown partition');
-  }
-  if (!isAllowed) {
-    throw new WalrusError(
-      'INVALID_REPLICATION',
-      'The request does not allow another replication factor',
-    );
-  }
+  const first = assertDefined(wanted[0]?.placement, 'Only a known partition changes the factor');
   checkAssignments(
     services.node.metadata,
     wanted.map(({ replicas }) => ({ brokerIds: replicas ?? [] })),

@@ -192,12 +192,17 @@ function failed(
     : failure;
 }
 
-/** KIP-467. Without a message of its own, a record gets that of the partition. */
+/** KIP-467. The error's message describes the first record, and clients use it for a null. */
 function recordErrorsOf(error: WalrusError): NonNullable<Partition['recordErrors']> {
   const { own, others } = invalidRecordsOf(error);
   const batchIndexErrorMessage = 'The record has no key, or is too large for the topic';
+  const later =
+    error.details['problem'] === 'TIMESTAMP' ? "The record's timestamp is out of range" : null;
   return [
-    ...own.map((batchIndex) => ({ batchIndex, batchIndexErrorMessage: null })),
+    ...own.map((batchIndex, at) => ({
+      batchIndex,
+      batchIndexErrorMessage: at === 0 ? error.message : later,
+    })),
     ...others.map((batchIndex) => ({ batchIndex, batchIndexErrorMessage })),
   ].sort((a, b) => a.batchIndex - b.batchIndex);
 }

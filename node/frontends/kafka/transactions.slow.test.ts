@@ -350,7 +350,10 @@ describe.each([1, 2])('version %d', (version) => {
     const starts = async () =>
       (
         await world.via(1)(KAFKA_APIS.DescribeProducers, 0, { topics })
-      ).topics[0]!.partitions[0]!.activeProducers.map((each) => each.currentTxnStartOffset);
+      ).topics[0]!.partitions[0]!.activeProducers.map((each) => {
+        expect(each.coordinatorEpoch).toBe(0);
+        return each.currentTxnStartOffset;
+      });
     const mark = async (changes = {}) => {
       const markers = [{ ...producer.producer, topics, ...changes }];
       const response = await world.via(2)(KAFKA_APIS.WriteTxnMarkers, 1, { markers });

@@ -12,6 +12,7 @@ const REQUEST_TIMEOUT_MS = 2000;
 export interface ActiveProducer extends ProducerEntry {
   /** The first offset of its transaction that has no marker yet. */
   readonly openSince: number | null;
+  readonly isTransactional: boolean;
 }
 
 /** Registers the handler for other nodes. */
@@ -41,9 +42,14 @@ export async function leaderProducers(
     : snapshotHere(context, segmentId));
   const { table, transactions } = decodeSnapshot(snapshot);
   const starts = new Map(transactions.open.map((each) => [each.producerId, each.firstOffset]));
+  const { producerIds } = router.metadata.transactions;
   return table
     .entries()
-    .map((each) => ({ ...each, openSince: starts.get(each.producerId) ?? null }));
+    .map((each) => ({
+      ...each,
+      openSince: starts.get(each.producerId) ?? null,
+      isTransactional: starts.has(each.producerId) || producerIds.has(each.producerId),
+    }));
 }
 
 async function snapshotHere(

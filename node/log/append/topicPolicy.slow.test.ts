@@ -239,7 +239,10 @@ test('a rejected batch names its invalid records, and the library stores the oth
   for (const record of records) builder.append(record);
   expect(await world.produce(topic, builder.finish())).toMatchObject({
     errorCode: K.INVALID_TIMESTAMP,
-    recordErrors: [{ batchIndex: 1 }, { batchIndex: 3 }],
+    recordErrors: [
+      { batchIndex: 1 },
+      { batchIndex: 3, batchIndexErrorMessage: expect.stringMatching(/timestamp/i) },
+    ],
   });
   const client = world.library({});
   const producer = await world.wait(client.producer({ topic }));

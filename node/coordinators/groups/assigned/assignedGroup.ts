@@ -136,7 +136,8 @@ export class AssignedGroup implements Group {
     classic,
   }: MemberHeartbeat): AssignedMember | GroupProblem | undefined {
     const self = this.#roster.get(memberId);
-    if (self !== undefined) return self.instanceId === instanceId ? self : 'FENCED_INSTANCE';
+    if (self !== undefined)
+      return instanceId === null || instanceId === self.instanceId ? self : 'FENCED_INSTANCE';
     const holder = this.#roster.ofInstance(instanceId);
     // In the classic protocol, a static member does not leave: its successor fences it.
     return holder === undefined ||
@@ -283,10 +284,21 @@ export class AssignedGroup implements Group {
     return claim.generation < member.epoch && partitions.every(wasOwn) ? null : 'STALE_EPOCH';
   }
 
+  /** @returns null if the member is current, and so may start from the committed offsets. */
+  validateOffsetFetch({ memberId, generation }: GenerationClaim): GroupProblem | null {
+    const member = this.#roster.get(memberId);
+    if (member === undefined) return 'UNKNOWN_MEMBER';
+    if (generation === member.epoch) return null;
+    return member.classic === undefined ? 'STALE_EPOCH' : 'ILLEGAL_GENERATION';
+  }
+
   describe(): GroupDescription {
     this.#refreshTargets();
     const all = this.#roster.all();
-    const names = new Map([...this.#shapes.values()].map(({ name, topicId }) => [topicId, name]));
+    // A member may still own a topic to which nobody subscribes any more.
+    const isRevoking = all.some(({ revoking }) => revoking.size > 0);
+    const known = [...(isRevoking ? this.#options.metadata.topics : this.#shapes).values()];
+    const names = new Map(known.map(({ name, topicId }) => [topicId, name]));
     const byTopic = (partitions: readonly PartitionId[]): AssignedTopic[] =>
       [...Map.groupBy(partitions, ({ topicId }) => topicId)].flatMap(([topicId, some]) => {
         const topic = names.get(topicId);
@@ -306,7 +318,8 @@ export class AssignedGroup implements Group {
         pattern,
         matched,
       } = member;
-      const current = byTopic(this.#partitionsOf(member, member.assigned.keys()));
+      const owned = [...member.assigned.keys(), ...member.revoking.keys()];
+      const current = byTopic(this.#partitionsOf(member, owned));
       const target = byTopic(this.#partitionsOf(member, member.target));
       const isClassic = member.classic !== undefined;
       const details = { isClassic, epoch, rackId, topics, pattern, matched, current, target };
