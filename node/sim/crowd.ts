@@ -4,7 +4,7 @@
  * Each client has its own bandwidth, pauses and record size, and each disk its own latency. Some
  * clients are fast at first, and slow down together. In some runs, nothing can be spilled.
  */
-import { assertDefined } from '../../base/assert.ts';
+import { assert, assertDefined } from '../../base/assert.ts';
 import { isWalrusError } from '../../base/errors.ts';
 import { OWN_BYTES_MAX } from '../../base/scheduling/transferMemory.ts';
 import { IDLE_MS_MAX } from '../../base/scheduling/transferPace.ts';
@@ -22,7 +22,7 @@ import { SimBinaryClient } from './simBinaryClient.ts';
 import { clientAddressOf } from './simClients.ts';
 import { SimKafkaClient } from './simKafkaClient.ts';
 import { type LinkProfile, PIECE_BYTES_MAX } from './simLink.ts';
-import type { SimScratchFile } from './simScratchFile.ts';
+import { SimScratchFile } from './simScratchFile.ts';
 import { Application } from './unwell/application.ts';
 import { reachLevel } from './versionScenarios.ts';
 
@@ -69,7 +69,8 @@ export async function runCrowd(world: BankWorld): Promise<void> {
   const server = assertDefined(clients.servers.get(machine), 'Every machine runs');
   const { spillFile, context } = server.shared.memory;
   const canSpill = chance(random, 0.7);
-  (context.scratch as SimScratchFile).latencyMs = between(random, 0, 3);
+  assert(context.scratch instanceof SimScratchFile, 'The node is simulated');
+  context.scratch.latencyMs = between(random, 0, 3);
   if (!canSpill) context.freeDiskBytes = () => 0;
   const crowd = new Crowd(world, clientAddressOf(machine), canSpill);
   await cluster.settled(crowd.prepare());

@@ -1,10 +1,11 @@
 /** What clients see of the spill file, while others hold all the memory. */
 import { expect, test } from '@jest/globals';
+import { assert } from '../../../base/assert.ts';
 import { concatBytes } from '../../../base/binary/bytes.ts';
 import { KIB, MIB } from '../../../base/units.ts';
 import { encodeRequest } from '../../../protocol/kafka/clientFrames.ts';
 import { KAFKA_APIS } from '../../../protocol/kafka/messages/index.ts';
-import type { SimScratchFile } from '../../sim/simScratchFile.ts';
+import { SimScratchFile } from '../../sim/simScratchFile.ts';
 import { fetchFrom, produceOf } from '../testing/ordersRequests.ts';
 import { SecuredNode } from '../testing/securedNode.ts';
 
@@ -32,7 +33,8 @@ async function crowded() {
   await node.run(1000);
   const isWhole = (result: { records: Uint8Array | null }) =>
     Buffer.compare(result.records!, records!) === 0;
-  const file = context.scratch as SimScratchFile;
+  const file = context.scratch;
+  assert(file instanceof SimScratchFile, 'The node is simulated');
   return { node, server, spillFile, file, connect, read, isWhole };
 }
 
