@@ -3,7 +3,7 @@
  * and string is bounded.
  */
 import { Type } from '@sinclair/typebox';
-import type { Static, TObject, TProperties, TSchema, TUnsafe } from '@sinclair/typebox';
+import type { Static, TObject, TOptional, TProperties, TSchema, TUnsafe } from '@sinclair/typebox';
 import { NAME_LENGTH_MAX as TOPIC_NAME_LENGTH_MAX } from '../base/cluster/limits.ts';
 
 /** A rule in CEL, and what the user is told when it does not hold. */
@@ -213,6 +213,19 @@ export function secretKey(fallback: string): TUnsafe<string> {
 export function clusterName(): TUnsafe<string> {
   const words = 'the name of a WalrusCluster: lower-case letters, digits and hyphens';
   return formed({ maxLength: CLUSTER_NAME_LENGTH_MAX, pattern: CLUSTER_NAME, words });
+}
+
+/** The WalrusCluster in which a topic or a user is declared. */
+export function clusterReference(what: string): {
+  cluster: TUnsafe<string>;
+  clusterNamespace: TOptional<TUnsafe<string>>;
+} {
+  const where =
+    "The namespace of the WalrusCluster, whose spec.grants must name this one: see docs/kubernetes-teams.md. Default: the object's own.";
+  return {
+    cluster: described(`The WalrusCluster of the ${what}.`, clusterName()),
+    clusterNamespace: Type.Optional(described(where, namespaceName())),
+  };
 }
 
 /** The name of a topic, as protocol/topicName.ts has it: neither `.` nor `..`. */

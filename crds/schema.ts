@@ -22,6 +22,7 @@ import {
   tagName,
 } from './fields.ts';
 import type { Rule } from './fields.ts';
+import { GRANTS_NEED_ACLS, grants } from './grantSchema.ts';
 import { KAFKA_FIELDS } from './kafkaSchema.ts';
 import { listeners } from './listenerSchema.ts';
 import { LISTENER_NEEDS } from './loginSchema.ts';
@@ -313,6 +314,12 @@ export const spec = object(
     security: Type.Optional(
       described('TLS, authentication and ACLs: see docs/security.md.', security),
     ),
+    grants: Type.Optional(
+      described(
+        'Other namespaces that may declare WalrusTopics and WalrusUsers: see docs/kubernetes-teams.md. Default: none.',
+        grants,
+      ),
+    ),
     networkPolicy: described(
       'Create a NetworkPolicy. It admits clients from everywhere (see security.clientNamespaces), and peers only from the cluster. It opens the http port to the cluster, the operator and Prometheus (see monitoring.namespaces).',
       Type.Boolean({ default: false }),
@@ -364,6 +371,7 @@ export const spec = object(
       message:
         'replicas counts all nodes, and must be more than twice placement.nodesPerHost, so that they need three hosts. For fewer hosts, use placement.allowSharedHosts instead',
     },
+    GRANTS_NEED_ACLS,
     ...LISTENER_NEEDS,
     ...AT_THE_BEGINNING.map(takenOnce),
     ...OBJECT_STORE_RULES,

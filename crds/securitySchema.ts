@@ -151,7 +151,7 @@ export const security = object(
     ),
     clientNamespaces: Type.Optional(
       described(
-        'With networkPolicy, restricts the client port to pods in these namespaces. Default: unrestricted.',
+        'With networkPolicy, restricts the client port to pods in these namespaces, and in those with a grant. Default: unrestricted.',
         listOf(namespaceName(), NAMESPACES_MAX),
       ),
     ),

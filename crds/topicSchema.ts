@@ -14,7 +14,7 @@ import { bytes, duration } from '../node/config/kinds.ts';
 import { SETTING_NAMES, UNLIMITED, fieldOf } from '../operator/api/topicSettings.ts';
 import type { SettingName, SettingTexts } from '../operator/api/topicSettings.ts';
 import {
-  clusterName,
+  clusterReference,
   declaredOnce,
   described,
   listOf,
@@ -62,7 +62,7 @@ function settings(fieldFor: (name: SettingName) => TUnsafe<string>): TUnsafe<Set
 
 export const topicSpec = object(
   {
-    cluster: described('The WalrusCluster of the topic, in the same namespace.', clusterName()),
+    ...clusterReference('topic'),
     topicName: Type.Optional(
       described(
         'The name of the topic, if it cannot be that of the WalrusTopic: Orders_v2, for example. Default: the name of the WalrusTopic.',
@@ -92,7 +92,7 @@ export const topicSpec = object(
       oneOf(['Retain', 'Delete'], 'Retain'),
     ),
   },
-  declaredOnce('WalrusTopic', 'topicName'),
+  declaredOnce('WalrusTopic', 'clusterNamespace', 'topicName'),
 );
 
 export const topicStatus = object({

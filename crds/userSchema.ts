@@ -8,10 +8,12 @@ import type { UserLimitName } from '../base/access/userLimits.ts';
 import { bytes } from '../node/config/kinds.ts';
 import { UNLIMITED } from '../operator/api/topicSettings.ts';
 import {
-  clusterName,
+  annotations,
+  clusterReference,
   declaredOnce,
   described,
   formed,
+  labels,
   listOf,
   namespaceName,
   object,
@@ -75,7 +77,7 @@ function limit(name: UserLimitName): TUnsafe<string> | TInteger {
 
 export type DeclaredLimits = { readonly [Name in UserLimitName]?: string | number };
 
-const limits = Type.Unsafe<DeclaredLimits>(
+export const userLimits = Type.Unsafe<DeclaredLimits>(
   object(
     Object.fromEntries(
       USER_LIMIT_NAMES.map((name) => [name, Type.Optional(limit(name))]),
@@ -85,7 +87,7 @@ const limits = Type.Unsafe<DeclaredLimits>(
 
 export const userSpec = object(
   {
-    cluster: described('The WalrusCluster of the user, in the same namespace.', clusterName()),
+    ...clusterReference('user'),
     userName: Type.Optional(
       described(
         'The name of the user, if it cannot be that of the WalrusUser. Default: the name of the WalrusUser.',
@@ -118,16 +120,25 @@ export const userSpec = object(
         }),
       ),
     ),
+    secretTemplate: Type.Optional(
+      described(
+        'Metadata of the Secret that the operator makes for the user.',
+        object({
+          labels: Type.Optional(described("Further labels. The operator's own win.", labels())),
+          annotations: Type.Optional(described('Further annotations.', annotations())),
+        }),
+      ),
+    ),
     rules: Type.Optional(
       described(
-        'The ACLs of the user. ACLs never listed here are left unchanged.',
+        'The ACLs of the user. ACLs never listed here are left unchanged, but removed from the user of another namespace.',
         listOf(rule, USER_RULES_MAX),
       ),
     ),
     limits: Type.Optional(
       described(
         'The quotas of the user, per node. Removing one restores the default quota.',
-        limits,
+        userLimits,
       ),
     ),
     deletionPolicy: described(
@@ -136,7 +147,13 @@ export const userSpec = object(
     ),
   },
   [
-    ...declaredOnce('WalrusUser', 'userName', 'authentication', 'serviceAccount'),
+    ...declaredOnce(
+      'WalrusUser',
+      'clusterNamespace',
+      'userName',
+      'authentication',
+      'serviceAccount',
+    ),
     {
       rule: "!has(self.authentication) || self.authentication != 'Token' || (has(self.userName) && self.userName.contains(':'))",
       message: 'the authentication Token needs a userName like ISSUER:SUBJECT',

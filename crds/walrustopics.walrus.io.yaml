@@ -68,6 +68,9 @@ spec:
               x-kubernetes-validations:
                 - rule: self.cluster == oldSelf.cluster
                   message: "cluster cannot be changed: create another WalrusTopic"
+                - rule: has(self.clusterNamespace) == has(oldSelf.clusterNamespace) && (!has(self.clusterNamespace) ||
+                    self.clusterNamespace == oldSelf.clusterNamespace)
+                  message: "clusterNamespace cannot be changed: create another WalrusTopic"
                 - rule: has(self.topicName) == has(oldSelf.topicName) && (!has(self.topicName) || self.topicName == oldSelf.topicName)
                   message: "topicName cannot be changed: create another WalrusTopic"
               type: object
@@ -80,7 +83,15 @@ spec:
                   x-kubernetes-validations:
                     - rule: self.matches(r'^[a-z]([-a-z0-9]*[a-z0-9])?$')
                       message: "must be the name of a WalrusCluster: lower-case letters, digits and hyphens"
-                  description: The WalrusCluster of the topic, in the same namespace.
+                  description: The WalrusCluster of the topic.
+                clusterNamespace:
+                  type: string
+                  maxLength: 63
+                  x-kubernetes-validations:
+                    - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
+                      message: "must be a namespace name: lower-case letters, digits and hyphens"
+                  description: "The namespace of the WalrusCluster, whose spec.grants must name this one: see docs/kubernetes-teams.md.
+                    Default: the object's own."
                 topicName:
                   type: string
                   maxLength: 249

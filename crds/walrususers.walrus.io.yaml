@@ -65,6 +65,9 @@ spec:
               x-kubernetes-validations:
                 - rule: self.cluster == oldSelf.cluster
                   message: "cluster cannot be changed: create another WalrusUser"
+                - rule: has(self.clusterNamespace) == has(oldSelf.clusterNamespace) && (!has(self.clusterNamespace) ||
+                    self.clusterNamespace == oldSelf.clusterNamespace)
+                  message: "clusterNamespace cannot be changed: create another WalrusUser"
                 - rule: has(self.userName) == has(oldSelf.userName) && (!has(self.userName) || self.userName == oldSelf.userName)
                   message: "userName cannot be changed: create another WalrusUser"
                 - rule: has(self.authentication) == has(oldSelf.authentication) && (!has(self.authentication) || self.authentication ==
@@ -90,7 +93,15 @@ spec:
                   x-kubernetes-validations:
                     - rule: self.matches(r'^[a-z]([-a-z0-9]*[a-z0-9])?$')
                       message: "must be the name of a WalrusCluster: lower-case letters, digits and hyphens"
-                  description: The WalrusCluster of the user, in the same namespace.
+                  description: The WalrusCluster of the user.
+                clusterNamespace:
+                  type: string
+                  maxLength: 63
+                  x-kubernetes-validations:
+                    - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
+                      message: "must be a namespace name: lower-case letters, digits and hyphens"
+                  description: "The namespace of the WalrusCluster, whose spec.grants must name this one: see docs/kubernetes-teams.md.
+                    Default: the object's own."
                 userName:
                   type: string
                   maxLength: 249
@@ -151,11 +162,40 @@ spec:
                         - rule: self.matches(r'^[-._a-zA-Z0-9]+$')
                           message: "must be a key of a Secret: letters, digits and - _ ."
                       description: The key of the password in it.
+                secretTemplate:
+                  type: object
+                  description: Metadata of the Secret that the operator makes for the user.
+                  properties:
+                    labels:
+                      type: object
+                      maxProperties: 32
+                      additionalProperties:
+                        type: string
+                        maxLength: 63
+                      x-kubernetes-validations:
+                        - rule: self.all(key, key.indexOf('/') <= 253 &&
+                            key.matches(r'^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$')
+                            && self[key].matches(r'^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$'))
+                          message: "must be labels: keys such as name or example.com/name, and values of up to 63 letters, digits and - _ . that
+                            begin and end with a letter or a digit"
+                      description: Further labels. The operator's own win.
+                    annotations:
+                      type: object
+                      maxProperties: 32
+                      additionalProperties:
+                        type: string
+                        maxLength: 1024
+                      x-kubernetes-validations:
+                        - rule: self.all(key, key.indexOf('/') <= 253 &&
+                            key.lowerAscii().matches(r'^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
+                          message: must be annotations with keys such as name or example.com/name
+                      description: Further annotations.
                 rules:
                   type: array
                   maxItems: 64
                   x-kubernetes-list-type: atomic
-                  description: The ACLs of the user. ACLs never listed here are left unchanged.
+                  description: The ACLs of the user. ACLs never listed here are left unchanged, but removed from the user of another
+                    namespace.
                   items:
                     x-kubernetes-validations:
                       - rule: has(self.name) == (self.resource != 'Cluster')

@@ -87,6 +87,8 @@ spec:
                     2 * self.placement.nodesPerHost"
                   message: replicas counts all nodes, and must be more than twice placement.nodesPerHost, so that they need three hosts.
                     For fewer hosts, use placement.allowSharedHosts instead
+                - rule: "!has(self.grants) || size(self.grants) == 0 || (has(self.security) && self.security.accessControl == 'Enforced')"
+                  message: "grants need security.accessControl: Enforced, which keeps the namespaces apart"
                 - rule: "!(has(self.listeners) && has(self.listeners.external) && self.listeners.external.exists(it, has(it.security) &&
                     (has(it.security.tls) && it.security.tls != 'Disabled'))) || (has(self.security) &&
                     (has(self.security.tls) && self.security.tls.clients != 'Disabled'))"
@@ -1677,13 +1679,122 @@ spec:
                       type: array
                       maxItems: 32
                       x-kubernetes-list-type: atomic
-                      description: "With networkPolicy, restricts the client port to pods in these namespaces. Default: unrestricted."
+                      description: "With networkPolicy, restricts the client port to pods in these namespaces, and in those with a grant.
+                        Default: unrestricted."
                       items:
                         type: string
                         maxLength: 63
                         x-kubernetes-validations:
                           - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
                             message: "must be a namespace name: lower-case letters, digits and hyphens"
+                grants:
+                  type: array
+                  maxItems: 64
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys:
+                    - namespace
+                  x-kubernetes-validations:
+                    - rule: self.all(a, self.all(b, a.__namespace__ == b.__namespace__ || a.prefixes.all(p, b.prefixes.all(q,
+                        !p.startsWith(q)))))
+                      message: "the prefixes of two namespaces must not overlap: use readTopics to share a team's topics"
+                  description: "Other namespaces that may declare WalrusTopics and WalrusUsers: see docs/kubernetes-teams.md. Default:
+                    none."
+                  items:
+                    type: object
+                    required:
+                      - namespace
+                      - prefixes
+                    properties:
+                      namespace:
+                        type: string
+                        maxLength: 63
+                        x-kubernetes-validations:
+                          - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
+                            message: "must be a namespace name: lower-case letters, digits and hyphens"
+                        description: The namespace that may declare topics and users.
+                      prefixes:
+                        type: array
+                        maxItems: 4
+                        x-kubernetes-list-type: atomic
+                        description: Its topics, groups, transactional ids and users with a password begin with one of these.
+                        items:
+                          type: string
+                          maxLength: 64
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^[A-Za-z0-9][A-Za-z0-9._-]*[._-]$')
+                              message: must be a prefix that ends with . _ or -, such as shop- (without a *)
+                      readTopics:
+                        type: array
+                        maxItems: 64
+                        x-kubernetes-list-type: atomic
+                        description: "Further topics that its users may read: literals (orders) or prefixes (orders-*)."
+                        items:
+                          type: string
+                          maxLength: 249
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^([A-Za-z0-9._-]+\*?|\*)$')
+                              message: must be a topic name such as orders, orders-* or *
+                      adoptExisting:
+                        default: false
+                        type: boolean
+                        description: Whether its objects may take over topics and users within its prefixes that others have made.
+                      maxTopics:
+                        minimum: 0
+                        maximum: 1000
+                        default: 100
+                        type: integer
+                        description: The most topics that its WalrusTopics may have made or adopted, retained ones included.
+                      maxPartitions:
+                        minimum: 0
+                        default: 1000
+                        type: integer
+                        description: The most partitions of those topics together.
+                      clientsManageTopics:
+                        default: false
+                        type: boolean
+                        description: Whether its ACLs may allow Create, Alter, AlterConfigs and All on its topics, as Kafka Streams needs. Such
+                          clients can exceed maxTopics and maxPartitions.
+                      maxUsers:
+                        minimum: 0
+                        maximum: 100
+                        default: 20
+                        type: integer
+                        description: The most users that it may have.
+                      userLimits:
+                        type: object
+                        description: "The quotas of each of its users, which a WalrusUser may only lower. Default: the cluster's default quotas,
+                          which it cannot change."
+                        properties:
+                          produceBytesPerSecond:
+                            type: string
+                            maxLength: 16
+                            description: The maximum number of bytes per second that the user may send to each node. From 64KiB to 1024GiB, or
+                              unlimited.
+                            x-kubernetes-validations:
+                              - rule: "self == 'unlimited' || (self.matches('^[0-9]+(GiB|MiB|KiB|B)?$') && [double(self.find('^[0-9]+')) * {'': 1.0,
+                                  'GiB': 1073741824.0, 'MiB': 1048576.0, 'KiB': 1024.0, 'B':
+                                  1.0}[self.find('[A-Za-z]*$')]].all(v, v >= 65536.0 && v <= 1099511627776.0))"
+                                message: must be a size in 64KiB..1024GiB (units KiB, MiB, GiB), or unlimited
+                          consumeBytesPerSecond:
+                            type: string
+                            maxLength: 16
+                            description: The maximum number of bytes per second that the user may receive from each node. From 64KiB to 1024GiB, or
+                              unlimited.
+                            x-kubernetes-validations:
+                              - rule: "self == 'unlimited' || (self.matches('^[0-9]+(GiB|MiB|KiB|B)?$') && [double(self.find('^[0-9]+')) * {'': 1.0,
+                                  'GiB': 1073741824.0, 'MiB': 1048576.0, 'KiB': 1024.0, 'B':
+                                  1.0}[self.find('[A-Za-z]*$')]].all(v, v >= 65536.0 && v <= 1099511627776.0))"
+                                message: must be a size in 64KiB..1024GiB (units KiB, MiB, GiB), or unlimited
+                          requestsPerSecond:
+                            minimum: 1
+                            maximum: 1000000000
+                            type: integer
+                            description: The maximum number of requests per second that the user may send to each node.
+                          connections:
+                            minimum: 1
+                            maximum: 1000000
+                            type: integer
+                            description: The maximum number of connections that the user may use on each node.
                 networkPolicy:
                   default: false
                   type: boolean
@@ -2443,6 +2554,9 @@ spec:
               x-kubernetes-validations:
                 - rule: self.cluster == oldSelf.cluster
                   message: "cluster cannot be changed: create another WalrusTopic"
+                - rule: has(self.clusterNamespace) == has(oldSelf.clusterNamespace) && (!has(self.clusterNamespace) ||
+                    self.clusterNamespace == oldSelf.clusterNamespace)
+                  message: "clusterNamespace cannot be changed: create another WalrusTopic"
                 - rule: has(self.topicName) == has(oldSelf.topicName) && (!has(self.topicName) || self.topicName == oldSelf.topicName)
                   message: "topicName cannot be changed: create another WalrusTopic"
               type: object
@@ -2455,7 +2569,15 @@ spec:
                   x-kubernetes-validations:
                     - rule: self.matches(r'^[a-z]([-a-z0-9]*[a-z0-9])?$')
                       message: "must be the name of a WalrusCluster: lower-case letters, digits and hyphens"
-                  description: The WalrusCluster of the topic, in the same namespace.
+                  description: The WalrusCluster of the topic.
+                clusterNamespace:
+                  type: string
+                  maxLength: 63
+                  x-kubernetes-validations:
+                    - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
+                      message: "must be a namespace name: lower-case letters, digits and hyphens"
+                  description: "The namespace of the WalrusCluster, whose spec.grants must name this one: see docs/kubernetes-teams.md.
+                    Default: the object's own."
                 topicName:
                   type: string
                   maxLength: 249
@@ -3014,6 +3136,9 @@ spec:
               x-kubernetes-validations:
                 - rule: self.cluster == oldSelf.cluster
                   message: "cluster cannot be changed: create another WalrusUser"
+                - rule: has(self.clusterNamespace) == has(oldSelf.clusterNamespace) && (!has(self.clusterNamespace) ||
+                    self.clusterNamespace == oldSelf.clusterNamespace)
+                  message: "clusterNamespace cannot be changed: create another WalrusUser"
                 - rule: has(self.userName) == has(oldSelf.userName) && (!has(self.userName) || self.userName == oldSelf.userName)
                   message: "userName cannot be changed: create another WalrusUser"
                 - rule: has(self.authentication) == has(oldSelf.authentication) && (!has(self.authentication) || self.authentication ==
@@ -3039,7 +3164,15 @@ spec:
                   x-kubernetes-validations:
                     - rule: self.matches(r'^[a-z]([-a-z0-9]*[a-z0-9])?$')
                       message: "must be the name of a WalrusCluster: lower-case letters, digits and hyphens"
-                  description: The WalrusCluster of the user, in the same namespace.
+                  description: The WalrusCluster of the user.
+                clusterNamespace:
+                  type: string
+                  maxLength: 63
+                  x-kubernetes-validations:
+                    - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
+                      message: "must be a namespace name: lower-case letters, digits and hyphens"
+                  description: "The namespace of the WalrusCluster, whose spec.grants must name this one: see docs/kubernetes-teams.md.
+                    Default: the object's own."
                 userName:
                   type: string
                   maxLength: 249
@@ -3100,11 +3233,40 @@ spec:
                         - rule: self.matches(r'^[-._a-zA-Z0-9]+$')
                           message: "must be a key of a Secret: letters, digits and - _ ."
                       description: The key of the password in it.
+                secretTemplate:
+                  type: object
+                  description: Metadata of the Secret that the operator makes for the user.
+                  properties:
+                    labels:
+                      type: object
+                      maxProperties: 32
+                      additionalProperties:
+                        type: string
+                        maxLength: 63
+                      x-kubernetes-validations:
+                        - rule: self.all(key, key.indexOf('/') <= 253 &&
+                            key.matches(r'^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$')
+                            && self[key].matches(r'^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$'))
+                          message: "must be labels: keys such as name or example.com/name, and values of up to 63 letters, digits and - _ . that
+                            begin and end with a letter or a digit"
+                      description: Further labels. The operator's own win.
+                    annotations:
+                      type: object
+                      maxProperties: 32
+                      additionalProperties:
+                        type: string
+                        maxLength: 1024
+                      x-kubernetes-validations:
+                        - rule: self.all(key, key.indexOf('/') <= 253 &&
+                            key.lowerAscii().matches(r'^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
+                          message: must be annotations with keys such as name or example.com/name
+                      description: Further annotations.
                 rules:
                   type: array
                   maxItems: 64
                   x-kubernetes-list-type: atomic
-                  description: The ACLs of the user. ACLs never listed here are left unchanged.
+                  description: The ACLs of the user. ACLs never listed here are left unchanged, but removed from the user of another
+                    namespace.
                   items:
                     x-kubernetes-validations:
                       - rule: has(self.name) == (self.resource != 'Cluster')

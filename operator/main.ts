@@ -82,6 +82,7 @@ function operatorOf(
     access,
     makeVerifiers,
     namespace,
+    teamNamespaces: settings.teamNamespaces,
     leaseNamespace,
     leaseName,
     identity,

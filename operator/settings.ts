@@ -2,6 +2,8 @@
 export interface OperatorSettings {
   /** Manages only the clusters of one namespace; null: of all. */
   readonly namespace: string | null;
+  /** With `namespace`: where else it watches WalrusTopics and WalrusUsers. */
+  readonly teamNamespaces?: readonly string[];
   /** The namespace of its Lease: its own. */
   readonly leaseNamespace: string;
   /**

@@ -25,6 +25,12 @@ export const operator: CommandBody = {
       description: 'Manages only the clusters in this namespace.',
       default: 'all namespaces',
     },
+    'team-namespaces': {
+      kind: 'text',
+      value: 'LIST',
+      description: 'With --namespace, also watches the WalrusTopics and WalrusUsers in these.',
+      default: 'none',
+    },
     'lease-namespace': {
       kind: 'text',
       value: 'NAMESPACE',
@@ -110,6 +116,9 @@ function settingsOf(given: Given) {
   if (resyncS < 1) throw new UsageError('--resync is at least 1 second');
   return {
     namespace: textOf(given, 'namespace') ?? null,
+    teamNamespaces: textOr(given, 'team-namespaces', '')
+      .split(/[\s,]+/)
+      .filter(Boolean),
     leaseNamespace: textOf(given, 'lease-namespace') ?? podNamespace ?? 'default',
     ...(podNamespace === undefined ? {} : { podNamespace }),
     leaseName: textOr(given, 'lease-name', DEFAULTS.leaseName),

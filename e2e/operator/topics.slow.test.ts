@@ -22,6 +22,7 @@ import { UserReconciler } from '../../operator/controller/userReconciler.ts';
 import type { Json, KubeApi } from '../../operator/kube/api.ts';
 import { FakeApiServer } from '../../operator/kube/testing/fakeApiServer.ts';
 import { connectTopics } from '../../operator/observe/topicClient.ts';
+import { canSignIn } from '../../operator/observe/userClient.ts';
 import { Cluster } from '../chaos/cluster.ts';
 import { waitFor } from '../../scripts/tools/wait.ts';
 
@@ -39,7 +40,7 @@ const METADATA = {
 const CLUSTER = {
   apiVersion: API_VERSION,
   kind: KIND,
-  spec: { paused: false },
+  spec: { paused: false, storage: {} },
   metadata: { ...METADATA, name: 'sea', annotations: { [OPERATOR_ANNOTATION]: LEASE } },
 } as unknown as WalrusCluster;
 
@@ -193,12 +194,20 @@ test(
     const declared = (): WalrusUser[] => server.all('WalrusUser') as unknown as WalrusUser[];
     const { addresses } = nodes;
     const pass = async (present: WalrusUser[]): Promise<string | undefined> => {
-      await users.reconcile({ cluster: CLUSTER, addresses, access: ACCESS, users: present });
+      await users.reconcile({
+        cluster: CLUSTER,
+        addresses,
+        access: ACCESS,
+        users: present,
+        isSeen: () => true,
+      });
       return declared()[0]?.status?.conditions[0]?.reason;
     };
     await waitFor('the cluster takes users', WAIT_MS_MAX, async () => {
       return (await pass(declared())) === 'AsDeclared';
     });
+    const wrong = { ...ACCESS, signIn: { user: 'shop', password: 'wrong' } };
+    expect(await canSignIn(connectTopics, addresses, wrong)).toBe(false);
     const { data } = server.find('Secret', 'ocean', 'sea-user-shop') as unknown as {
       data: { password: string };
     };

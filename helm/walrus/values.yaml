@@ -18,6 +18,8 @@ operator:
   replicas: 2
   # Manage only the clusters of this namespace, with a Role instead of a ClusterRole. Empty: all namespaces.
   watchNamespace: ''
+  # With watchNamespace: further namespaces whose WalrusTopics and WalrusUsers it serves. They must exist.
+  teamNamespaces: []
   # debug, info, warn or error.
   logLevel: info
   # How often an idle cluster is reconciled, in seconds.

@@ -3,7 +3,7 @@ import type { API_VERSION, WalrusCluster } from './walrusCluster.ts';
 
 export interface Declared {
   readonly metadata: WalrusCluster['metadata'];
-  readonly spec: { readonly cluster: string };
+  readonly spec: { readonly cluster: string; readonly clusterNamespace?: string };
 }
 
 export interface DeclaredAs<
@@ -26,5 +26,10 @@ export type ReadyJudgement<Reason extends string> = readonly [
 
 /** `namespace/name` of its WalrusCluster. */
 export function clusterKeyOf({ metadata, spec }: Declared): string {
-  return `${metadata.namespace}/${spec.cluster}`;
+  return `${spec.clusterNamespace ?? metadata.namespace}/${spec.cluster}`;
+}
+
+/** Whether it is in another namespace than its WalrusCluster, and so needs a grant. */
+export function isOfTeam({ metadata, spec }: Declared): boolean {
+  return (spec.clusterNamespace ?? metadata.namespace) !== metadata.namespace;
 }

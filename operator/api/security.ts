@@ -59,6 +59,15 @@ export function hasAccessControl({ spec }: WalrusCluster): boolean {
   return (spec.security?.accessControl ?? 'Disabled') !== 'Disabled';
 }
 
+/** Whose pods the NetworkPolicy admits as clients; undefined for all. */
+export function clientNamespacesOf({
+  security,
+  grants = [],
+}: WalrusClusterSpec): readonly string[] | undefined {
+  const named = security?.clientNamespaces;
+  return named && [...new Set([...named, ...grants.map(({ namespace }) => namespace)])];
+}
+
 /** Whether the operator's CA outlives the WalrusCluster. It does when the volumes do. */
 export function retainsAuthority({ spec }: WalrusCluster): boolean {
   return spec.storage.retention?.onDelete !== 'Delete';

@@ -7,11 +7,13 @@ import type { ReadyJudgement } from './declared.ts';
 export const TOPIC_REASONS = {
   AsDeclared: 'The topic matches the spec.',
   ClusterNotFound:
-    'The WalrusCluster in `spec.cluster` is missing from this namespace or being deleted. Create it, or recreate the WalrusTopic for another cluster.',
+    'The WalrusCluster in `spec.cluster` is missing or being deleted. Create it, or recreate the WalrusTopic for another cluster.',
   ClusterUnreachable:
     'No node is ready and reachable. Check the WalrusCluster. The operator retries every few seconds.',
   ClusterPaused: 'Changes are pending until you unset `spec.paused` on the WalrusCluster.',
   DeclaredTwice: 'Another WalrusTopic already manages this topic. Delete one of the two.',
+  NotGranted:
+    'The WalrusCluster is in another namespace, and its grant does not cover the topic. Nothing is created, changed or deleted.',
   FewerPartitions:
     'The partition count cannot be reduced, so the topic is unchanged. Set `spec.partitions` to the number in the message.',
   OtherReplicas:

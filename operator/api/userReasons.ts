@@ -13,7 +13,7 @@ export const USER_REASONS = {
     'An existing user was adopted and keeps its password, so there is no Secret. Set `spec.password` to change it.',
   InProgress: 'The operator is creating the initial ACLs and quotas.',
   ClusterNotFound:
-    'The WalrusCluster in `spec.cluster` is missing from this namespace or being deleted. Create it, or recreate the WalrusUser for another cluster.',
+    'The WalrusCluster in `spec.cluster` is missing or being deleted. Create it, or recreate the WalrusUser for another cluster.',
   ClusterUnreachable:
     'No node is ready and reachable. Check the WalrusCluster. The operator retries every few seconds.',
   ClusterPaused:
@@ -21,10 +21,12 @@ export const USER_REASONS = {
   DeclaredTwice: 'Another WalrusUser already manages this user. Delete one of the two.',
   Reserved:
     'The operator authenticates as this user, or the name belongs to a user who authenticates differently. Create the WalrusUser with another name.',
+  NotGranted:
+    'The WalrusCluster is in another namespace, and its grant does not cover the user, or some of its ACLs or quotas. The message says what is missing.',
   NotEnabled:
     'The WalrusCluster does not accept this token or certificate. The message names the field to set.',
   SecretUnusable:
-    'A Secret is missing, lacks the key, or has another owner. The operator retries within a minute.',
+    'A Secret is missing, lacks the key, or has another owner. Changes that take rights away still apply. The operator retries within a minute.',
   Refused:
     'The cluster or the API server rejected the change. The operator retries within a minute.',
 } as const satisfies Readonly<Record<string, string>>;

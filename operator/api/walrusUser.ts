@@ -1,7 +1,7 @@
 /** A WalrusUser as it is read from the API server. Its types follow from crds/userSchema.ts. */
 import type { Static } from '@sinclair/typebox';
 import type { userSpec, userStatus } from '../../crds/userSchema.ts';
-import type { DeclaredAs } from './declared.ts';
+import { type DeclaredAs, isOfTeam } from './declared.ts';
 
 export const USER_KIND = 'WalrusUser';
 export const USER_PLURAL = 'walrususers';
@@ -22,8 +22,11 @@ export function userNameOf({ metadata, spec }: WalrusUser): string {
     const { name, namespace = metadata.namespace } = spec.serviceAccount;
     return `${KUBERNETES_ISSUER}:system:serviceaccount:${namespace}:${name}`;
   }
-  const prefix = spec.authentication === 'Certificate' ? CERTIFICATE_PREFIX : '';
-  return prefix + (spec.userName ?? metadata.name);
+  const name = spec.userName ?? metadata.name;
+  if (spec.authentication !== 'Certificate') return name;
+  // A prefix may pass to another team while the former one's certificates are still valid.
+  const team = isOfTeam({ metadata, spec }) ? `${metadata.namespace}/` : '';
+  return CERTIFICATE_PREFIX + team + name;
 }
 
 export function authenticationOf({

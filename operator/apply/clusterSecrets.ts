@@ -1,10 +1,11 @@
-/** Reads the Secrets in the namespace of a cluster, and writes those that the operator makes. */
+/** Reads the Secrets of a cluster and its users, and writes those that the operator makes. */
+import { retainsAuthority } from '../api/security.ts';
 import type { WalrusCluster } from '../api/walrusCluster.ts';
-import { child } from '../desired/object.ts';
+import { child, retained } from '../desired/object.ts';
 import type { KubernetesObject } from '../desired/types.ts';
 import type { KubeApi } from '../kube/api.ts';
 import { readSecret } from '../observe/security.ts';
-import type { SecretTexts } from '../observe/security.ts';
+import type { SecretPlace, SecretTexts } from '../observe/security.ts';
 import type { Applier } from './applier.ts';
 
 export type Texts = SecretTexts['texts'];
@@ -22,8 +23,8 @@ export class ClusterSecrets {
   }
 
   /** @throws {KubeError} */
-  async read(cluster: WalrusCluster, name: string): Promise<SecretTexts | null> {
-    return await readSecret(this.#options.api, cluster, name);
+  async read(cluster: WalrusCluster, place: SecretPlace): Promise<SecretTexts | null> {
+    return await readSecret(this.#options.api, cluster, place);
   }
 
   /** Writes a Secret that is deleted with the cluster. @throws {KubeError}, {Deposed} */
@@ -33,6 +34,16 @@ export class ClusterSecrets {
     texts: Texts,
   ): Promise<void> {
     await this.write(cluster, child(cluster, ['v1', 'Secret'], { name }, { type }), texts);
+  }
+
+  /** Writes a Secret that outlives the cluster if its volumes do. @throws {KubeError}, {Deposed} */
+  async writeLasting(
+    cluster: WalrusCluster,
+    { name, type = 'Opaque' }: { readonly name: string; readonly type?: string },
+    texts: Texts,
+  ): Promise<void> {
+    const owned = child(cluster, ['v1', 'Secret'], { name }, { type });
+    await this.write(cluster, retainsAuthority(cluster) ? retained(cluster, owned) : owned, texts);
   }
 
   /** @throws {KubeError}, {Deposed} */

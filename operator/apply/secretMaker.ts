@@ -1,10 +1,9 @@
 /** Makes the Secrets of a cluster as a plan orders them (plan/certificates.ts). */
 import { randomBytes } from 'node:crypto';
 import { pemBlocks } from '../../base/certificates/pem.ts';
-import { retainsAuthority, wantedTls } from '../api/security.ts';
+import { wantedTls } from '../api/security.ts';
 import type { WalrusCluster } from '../api/walrusCluster.ts';
 import { namesOf } from '../desired/names.ts';
-import { child, retained } from '../desired/object.ts';
 import { PASSWORD_KEY, TOKEN_KEY } from '../desired/security.ts';
 import { bundleOf } from '../observe/security.ts';
 import type { SecretOrder } from '../plan/security/certificates.ts';
@@ -91,9 +90,7 @@ export class SecretMaker {
 
   async #writeAuthority(cluster: WalrusCluster, texts: Texts): Promise<void> {
     const name = namesOf(cluster).authority;
-    const owned = child(cluster, ['v1', 'Secret'], { name }, { type: TLS_TYPE });
-    const object = retainsAuthority(cluster) ? retained(cluster, owned) : owned;
-    await this.#secrets.write(cluster, object, texts);
+    await this.#secrets.writeLasting(cluster, { name, type: TLS_TYPE }, texts);
   }
 
   async #writeTls(cluster: WalrusCluster, name: string, texts: Texts): Promise<void> {

@@ -10,7 +10,7 @@ import { nextUserValidity } from '../plan/security/certificates.ts';
 import { makeClientCertificate } from './certificates.ts';
 import { ClusterSecrets } from './clusterSecrets.ts';
 import type { ClusterSecretsOptions, Texts } from './clusterSecrets.ts';
-import { contactOf, isForeign, isUpToDate, secretOf } from './userSecrets.ts';
+import { beside, contactOf, isForeign, isUpToDate, secretOf } from './userSecrets.ts';
 
 export class UserCertificates {
   readonly #secrets: ClusterSecrets;
@@ -26,7 +26,7 @@ export class UserCertificates {
    */
   async keep(cluster: WalrusCluster, user: WalrusUser, nowMs: number): Promise<string | null> {
     const name = ownSecretOf(user);
-    const secret = await this.#secrets.read(cluster, name);
+    const secret = await this.#secrets.read(cluster, beside(user, name));
     if (isForeign(secret, user)) return `The Secret ${name} belongs to something else. Delete it`;
     const signer = await this.#read(cluster, namesOf(cluster).authority);
     const nodes = await this.#read(cluster, wantedTls(cluster).secretName);
@@ -43,7 +43,7 @@ export class UserCertificates {
       texts = { ...texts, 'tls.crt': made.certificate, 'tls.key': made.key };
     }
     texts = { ...texts, ...propertiesOf(cluster, texts) };
-    if (!isUpToDate(secret, texts))
+    if (!isUpToDate(secret, secretOf(cluster, user), texts))
       await this.#secrets.write(cluster, secretOf(cluster, user), texts);
     return null;
   }

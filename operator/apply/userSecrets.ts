@@ -1,7 +1,7 @@
 /** The Secrets of users: those that the operator makes, and those that people give. */
-import { randomBytes } from 'node:crypto';
+import { createHash, randomBytes } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
-import { API_VERSION, CLUSTER_ID_ANNOTATION } from '../api/walrusCluster.ts';
+import { API_VERSION, CLUSTER_ID_ANNOTATION, GROUP } from '../api/walrusCluster.ts';
 import type { WalrusCluster } from '../api/walrusCluster.ts';
 import { USER_KIND, ownSecretOf, userNameOf } from '../api/walrusUser.ts';
 import type { WalrusUser } from '../api/walrusUser.ts';
@@ -9,7 +9,7 @@ import { PASSWORD_OMITTED, clientProperties, isLiteral } from '../desired/client
 import { bootstrapAddressOf, claimLabelsOf, namesOf } from '../desired/names.ts';
 import type { KubernetesObject } from '../desired/types.ts';
 import { isRefusal } from '../kube/api.ts';
-import type { SecretTexts } from '../observe/security.ts';
+import type { SecretPlace, SecretTexts } from '../observe/security.ts';
 import { ClusterSecrets } from './clusterSecrets.ts';
 import type { ClusterSecretsOptions, Texts } from './clusterSecrets.ts';
 
@@ -20,6 +20,8 @@ const UIDS_KEY = 'uids';
 const CLUSTER_KEY = 'clusterId';
 /** The WalrusCluster object beside which those UIDs were seen. Absent up to release 0.5.0. */
 const OBJECT_KEY = 'clusterUid';
+/** A digest of `secretTemplate`, by which a removed key is noticed. */
+const TEMPLATE_ANNOTATION = `${GROUP}/secret-template`;
 
 export interface UserPassword {
   readonly password: string;
@@ -41,6 +43,15 @@ interface Login {
   readonly password: string;
 }
 
+interface Circumstances {
+  /** The authority of the cluster; '' without TLS. */
+  readonly ca: string;
+  /** Whether the cluster has the user. Without a Secret of the operator, it keeps its password. */
+  readonly isThere: boolean;
+  /** Returns the password that the operator once generated, if it still works. */
+  readonly recall: () => Promise<string | null>;
+}
+
 interface Change {
   readonly before: ReadonlyMap<string, string>;
   readonly after: ReadonlyMap<string, string>;
@@ -55,39 +66,37 @@ export class UserSecrets {
 
   /**
    * The password that a user is to have.
-   * @param ca - The authority of the cluster; '' without TLS.
-   * @param isThere - Whether the cluster has the user. Without a Secret of the operator, it then
-   *   keeps its password.
    * @returns null if nobody but the user knows it.
    * @throws {KubeError}, {Deposed}
    */
   async passwordOf(
     cluster: WalrusCluster,
     user: WalrusUser,
-    { ca, isThere }: { readonly ca: string; readonly isThere: boolean },
+    { ca, isThere, recall }: Circumstances,
   ): Promise<UserPassword | NoPassword | null> {
     const { password: given } = user.spec;
     const secretName = given?.secretName ?? ownSecretOf(user);
-    const secret = await this.#secrets.read(cluster, secretName);
+    const secret = await this.#secrets.read(cluster, beside(user, secretName));
     if (given !== undefined) return givenPassword(cluster, secret, given);
     if (isForeign(secret, user)) {
       return { problem: `The Secret ${secretName} belongs to something else. Delete it` };
     }
-    if (passwordIn(secret) === '' && isThere && !hadSecret(user)) return null;
-    return await this.#keepGenerated(cluster, user, { ca, secret });
+    const isAdopted = passwordIn(secret) === '' && isThere && !hadSecret(user);
+    const password = isAdopted ? await recall() : passwordIn(secret) || newPassword();
+    return password === null
+      ? null
+      : await this.#keepGenerated(cluster, user, { ca, password, secret });
   }
 
   async #keepGenerated(
     cluster: WalrusCluster,
     user: WalrusUser,
-    { ca, secret }: { readonly ca: string; readonly secret: SecretTexts | null },
+    { ca, password, secret }: Login & { readonly secret: SecretTexts | null },
   ): Promise<UserPassword> {
-    const known = passwordIn(secret);
     const earlier = secret !== null &&
-      known !== '' && { earlierVersion: versionIn(cluster, secret.version) };
-    const password = known || randomBytes(PASSWORD_BYTES).toString('base64url');
+      passwordIn(secret) !== '' && { earlierVersion: versionIn(cluster, secret.version) };
     const texts = { ...loginOf(cluster, user, { ca, password }), password };
-    const version = isUpToDate(secret, texts)
+    const version = isUpToDate(secret, secretOf(cluster, user), texts)
       ? secret.version
       : await this.#writeOwn(cluster, user, texts);
     return {
@@ -107,7 +116,7 @@ export class UserSecrets {
     const remark = isLiteral(login.password) ? '' : PASSWORD_OMITTED;
     if (user.spec.password === undefined) return remark;
     const name = ownSecretOf(user);
-    const secret = await this.#secrets.read(cluster, name);
+    const secret = await this.#secrets.read(cluster, beside(user, name));
     if (isForeign(secret, user))
       return `No client properties were written, because the Secret ${name} is not the operator's`;
     // The key `password` is only for a generated one: a copy would outlive `spec.password`.
@@ -117,7 +126,8 @@ export class UserSecrets {
       ...(generated !== '' && { password: generated }),
     };
     try {
-      if (!isUpToDate(secret, texts)) await this.#writeOwn(cluster, user, texts);
+      if (!isUpToDate(secret, secretOf(cluster, user), texts))
+        await this.#writeOwn(cluster, user, texts);
       return remark;
     } catch (error) {
       if (!isRefusal(error)) throw error;
@@ -128,7 +138,7 @@ export class UserSecrets {
   /** @returns the version of the Secret. */
   async #writeOwn(cluster: WalrusCluster, user: WalrusUser, texts: Texts): Promise<string> {
     await this.#secrets.write(cluster, secretOf(cluster, user), texts);
-    const written = await this.#secrets.read(cluster, ownSecretOf(user));
+    const written = await this.#secrets.read(cluster, beside(user, ownSecretOf(user)));
     return written?.version ?? '';
   }
 
@@ -157,6 +167,15 @@ export class UserSecrets {
     };
     await this.#secrets.writeOwn(cluster, { name: namesOf(cluster).users }, texts);
   }
+}
+
+/** A WalrusUser only ever names Secrets of its own namespace. */
+export function beside({ metadata: { namespace } }: WalrusUser, name: string): SecretPlace {
+  return { namespace, name };
+}
+
+function newPassword(): string {
+  return randomBytes(PASSWORD_BYTES).toString('base64url');
 }
 
 function idOf({ metadata }: WalrusCluster): string {
@@ -217,15 +236,33 @@ export function isForeign(secret: SecretTexts | null, user: WalrusUser): boolean
   return !isOrphan || secret.texts['username'] !== userNameOf(user);
 }
 
-/** Whether a user's Secret has an owner, and these texts. */
-export function isUpToDate(secret: SecretTexts | null, texts: Texts): secret is SecretTexts {
+/** Whether a user's Secret has an owner, the wanted metadata and these texts. */
+export function isUpToDate(
+  secret: SecretTexts | null,
+  { metadata }: KubernetesObject,
+  texts: Texts,
+): secret is SecretTexts {
   if (secret === null || secret.ownerUid === '') return false;
-  return Object.entries(texts).every(([key, text]) => secret.texts[key] === text);
+  const { labels, annotations = {} } = metadata;
+  return (
+    secret.annotations[TEMPLATE_ANNOTATION] === annotations[TEMPLATE_ANNOTATION] &&
+    hasAll(secret.annotations, annotations) &&
+    hasAll(secret.labels, labels) &&
+    hasAll(secret.texts, texts)
+  );
+}
+
+function hasAll(present: Texts, wanted: Texts = {}): boolean {
+  return Object.entries(wanted).every(([key, text]) => present[key] === text);
 }
 
 /** Kubernetes deletes it with its WalrusUser. */
 export function secretOf(cluster: WalrusCluster, user: WalrusUser): KubernetesObject {
   const { name, namespace, uid } = user.metadata;
+  const { secretTemplate: template } = user.spec;
+  const digest = createHash('sha256')
+    .update(JSON.stringify(template ?? {}))
+    .digest('base64url');
   const owner = { apiVersion: API_VERSION, kind: USER_KIND, name, uid, controller: true } as const;
   return {
     apiVersion: 'v1',
@@ -233,7 +270,12 @@ export function secretOf(cluster: WalrusCluster, user: WalrusUser): KubernetesOb
     metadata: {
       name: ownSecretOf(user),
       namespace,
-      labels: { ...claimLabelsOf(cluster), 'app.kubernetes.io/component': 'user' },
+      labels: {
+        ...template?.labels,
+        ...claimLabelsOf(cluster),
+        'app.kubernetes.io/component': 'user',
+      },
+      ...(template && { annotations: { ...template.annotations, [TEMPLATE_ANNOTATION]: digest } }),
       ownerReferences: [{ ...owner, blockOwnerDeletion: false }],
     },
     type: 'Opaque',

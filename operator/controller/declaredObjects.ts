@@ -24,6 +24,8 @@ export interface DeclaredOptions extends Pick<
   ListWatchOptions,
   'api' | 'clock' | 'random' | 'logger' | 'namespace'
 > {
+  /** Watched too, if the operator is limited to one namespace. */
+  readonly teamNamespaces: readonly string[];
   /** Whether the clusters and their pods have been read from the API server. */
   readonly isSynced: () => boolean;
   /** Of `namespace/name`. */
@@ -41,28 +43,53 @@ export function missingDefinition(plural: string, kind: string): string {
 export abstract class DeclaredObjects<T extends Declared> {
   protected readonly options: DeclaredOptions;
   readonly watch: ListWatch;
+  readonly #teamWatches: ReadonlyMap<string, ListWatch>;
   #queue: WorkQueue | null = null;
 
   constructor(options: DeclaredOptions, kind: string, ifMissing: string) {
     this.options = options;
-    const { api, clock, random, logger, namespace } = options;
-    this.watch = new ListWatch({
+    const { namespace, teamNamespaces } = options;
+    const teams = namespace === null ? [] : teamNamespaces.filter((each) => each !== namespace);
+    const watched = { kind: kindOf(kind), ifMissing };
+    this.watch = this.#watchIn(namespace, watched);
+    this.#teamWatches = new Map(teams.map((each) => [each, this.#watchIn(each, watched)]));
+  }
+
+  get watches(): readonly ListWatch[] {
+    return [this.watch, ...this.#teamWatches.values()];
+  }
+
+  #watchIn(
+    namespace: string | null,
+    watched: Pick<ListWatchOptions, 'kind' | 'ifMissing'>,
+  ): ListWatch {
+    const { api, clock, random, logger } = this.options;
+    const watch: ListWatch = new ListWatch({
       api,
       clock,
       random,
       logger,
       namespace,
-      kind: kindOf(kind),
-      ifMissing,
+      ...watched,
       isOptional: true,
       onChange: (object, before) => {
-        if (this.watch.objects.get(keyOf(object)) === object) this.found?.(object as unknown as T);
+        if (watch.objects.get(keyOf(object)) === object) this.found?.(object as unknown as T);
         if (before === undefined || !isOwnStatus(object, before)) {
           this.add(clusterKeyOf(object as unknown as T));
         }
       },
       onDeleted: (object) => this.deleted?.(object as unknown as T),
     });
+    return watch;
+  }
+
+  /** Tells for each team's namespace whether its objects are known at this moment. */
+  protected seenNow(): (namespace: string) => boolean {
+    const seen = [...this.#teamWatches].filter(
+      ([, each]) => each.isSynced && each.absence === null,
+    );
+    return (namespace) =>
+      this.options.namespace === null || seen.some(([each]) => each === namespace);
   }
 
   /** Called when an object is there, new or changed. */
@@ -79,7 +106,9 @@ export abstract class DeclaredObjects<T extends Declared> {
 
   /** Something has changed about a cluster (`namespace/name`) or its objects. */
   add(clusterKey: string): void {
-    this.#queue?.add(clusterKey);
+    const { namespace } = this.options;
+    // A cluster in another namespace has another operator.
+    if (namespace === null || clusterKey.startsWith(`${namespace}/`)) this.#queue?.add(clusterKey);
   }
 
   /**
@@ -108,7 +137,8 @@ export abstract class DeclaredObjects<T extends Declared> {
   }
 
   protected *all(): Generator<T> {
-    for (const object of this.watch.objects.values()) yield object as unknown as T;
+    for (const { objects } of this.watches)
+      for (const object of objects.values()) yield object as unknown as T;
   }
 
   protected of(clusterKey: string): readonly T[] {

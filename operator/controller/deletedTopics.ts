@@ -50,7 +50,7 @@ export class DeletedTopics {
   }
 }
 
-/** A name of a topic has no slash. */
+/** No name has a slash. An object in another namespace may lack a grant, so it changes nothing. */
 function placeOf(topic: WalrusTopic): string {
-  return `${clusterKeyOf(topic)}/${topicNameOf(topic)}`;
+  return `${clusterKeyOf(topic)}/${topic.metadata.namespace}/${topicNameOf(topic)}`;
 }

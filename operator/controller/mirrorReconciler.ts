@@ -51,7 +51,7 @@ export class MirrorReconciler {
    */
   async reconcile(given: Place, mirrors: readonly WalrusMirror[]): Promise<number | null> {
     const { lease, resyncMs } = this.#options;
-    const place = reach(given, lease, mirrors[0]?.spec.cluster ?? '');
+    const place = reach(given, lease, mirrors[0]);
     if ('retryMs' in place) {
       if (place.why !== null)
         for (const mirror of mirrors) await this.#updateStatus(mirror, place.why);

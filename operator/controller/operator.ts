@@ -65,6 +65,8 @@ export interface OperatorOptions {
   readonly defaults: OperatorDefaults;
   /** Manages only the clusters of one namespace; null: of all. */
   readonly namespace: string | null;
+  /** With `namespace`: where else it watches WalrusTopics and WalrusUsers. */
+  readonly teamNamespaces?: readonly string[] | undefined;
   readonly leaseNamespace: string;
   readonly leaseName: string;
   /** The identity of this process: the name of the pod. */
@@ -139,7 +141,7 @@ export class Operator {
     this.#observer = new Observer({ api, clock, stores, admin, access });
     const { statefulSets, pods, claims, others } = stores;
     const declared = this.#declaredIn(pods);
-    this.#mirrors = new MirrorController(declared);
+    this.#mirrors = new MirrorController({ ...declared, teamNamespaces: [] });
     // Until the mirrors are known, a WalrusTopic could take the name of a topic that one brings.
     const isSynced = (): boolean => this.isSynced && this.#mirrors.watch.isSynced;
     this.#topics = new TopicController({ ...declared, isSynced });
@@ -148,8 +150,8 @@ export class Operator {
     this.#watches = [
       this.#clusters,
       ...ofClusters,
-      this.#topics.watch,
-      this.#users.watch,
+      ...this.#topics.watches,
+      ...this.#users.watches,
       this.#mirrors.watch,
     ];
   }
@@ -263,6 +265,7 @@ export class Operator {
       random,
       logger,
       namespace,
+      teamNamespaces: this.#options.teamNamespaces ?? [],
       isSynced: () => this.isSynced,
       clusterOf: (key) => {
         const found = this.#clusters.objects.get(key);

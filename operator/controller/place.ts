@@ -1,4 +1,5 @@
 /** Where declared objects are handled: their cluster, and how to reach it. */
+import { type Declared, clusterKeyOf } from '../api/declared.ts';
 import { operatorOf } from '../api/walrusCluster.ts';
 import type { WalrusCluster } from '../api/walrusCluster.ts';
 import type { ClientAccess } from '../observe/clusterAccess.ts';
@@ -37,12 +38,16 @@ export interface Unreachable {
 
 /**
  * @param lease - `namespace/name` of this installation.
- * @param name - Of the cluster.
+ * @param first - An object that names the cluster.
  */
-export function reach(place: Place, lease: string, name: string): Reachable | Unreachable {
+export function reach(
+  place: Place,
+  lease: string,
+  first: Declared | undefined,
+): Reachable | Unreachable {
   const { cluster, addresses, access } = place;
   if (cluster === null || cluster.metadata.deletionTimestamp !== undefined) {
-    const message = `This namespace has no WalrusCluster ${name}, or it is being deleted`;
+    const message = `There is no WalrusCluster ${first === undefined ? '' : clusterKeyOf(first)}, or it is being deleted`;
     return { why: ['False', 'ClusterNotFound', message], retryMs: null };
   }
   // The cluster is changed when its operator has written that down.

@@ -4,6 +4,7 @@
  * the operator has made for it.
  */
 import { isDeepStrictEqual } from 'node:util';
+import { isOfTeam } from '../api/declared.ts';
 import type { WalrusMirror } from '../api/walrusMirror.ts';
 import type { WalrusTopic } from '../api/walrusTopic.ts';
 import type { WalrusUser } from '../api/walrusUser.ts';
@@ -44,8 +45,9 @@ export class Reports {
       const metadata = { ...object.metadata, ...(written['metadata'] as object) };
       return { ...object, metadata, status };
     } catch (error) {
-      // Its object has been deleted in the meantime.
-      if (!isKubeError(error, 404)) throw error;
+      // It is deleted; or it is a team's, which must not hold up the others, and needs no memory.
+      const isHarmless = isKubeError(error) && (error.status === 404 || isOfTeam(object));
+      if (!isHarmless) throw error;
       return object;
     }
   }

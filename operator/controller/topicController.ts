@@ -11,7 +11,7 @@ import type { TopicReconcilerOptions } from './topicReconciler.ts';
 export const TOPICS_MISSING = missingDefinition(TOPIC_PLURAL, TOPIC_KIND);
 
 /** What belongs to one term of the leader. */
-export type TopicTerm = Omit<TopicReconcilerOptions, 'clock' | 'logger' | 'deleted'>;
+export type TopicTerm = Omit<TopicReconcilerOptions, 'api' | 'clock' | 'logger' | 'deleted'>;
 
 export class TopicController extends DeclaredObjects<WalrusTopic> {
   readonly #deleted = new DeletedTopics();
@@ -34,8 +34,8 @@ export class TopicController extends DeclaredObjects<WalrusTopic> {
 
   /** Everything that writes belongs to this term. */
   lead(term: TopicTerm): void {
-    const { clock, logger } = this.options;
-    const reconciler = new TopicReconciler({ ...term, clock, logger, deleted: this.#deleted });
+    const { api, clock, logger } = this.options;
+    const reconciler = new TopicReconciler({ ...term, api, clock, logger, deleted: this.#deleted });
     this.begin((key) => this.#work(reconciler, key));
     for (const topic of this.#deleted.all) this.add(clusterKeyOf(topic));
   }

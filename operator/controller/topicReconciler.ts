@@ -3,20 +3,26 @@
  * objects say, and writes down how each topic is.
  */
 import type { Clock } from '../../base/system/clock.ts';
-import { isWalrusError } from '../../base/errors.ts';
+import { WalrusError, isWalrusError } from '../../base/errors.ts';
 import type { Logger } from '../../base/system/log.ts';
 import { isMirrored as belongsToSource } from '../../base/cluster/mirrors.ts';
 import type { TopicInfo } from '../../protocol/client/metadata.ts';
 import type { MirroredTopics } from '../../protocol/client/mirrors.ts';
-import { clusterKeyOf } from '../api/declared.ts';
+import { clusterKeyOf, isOfTeam } from '../api/declared.ts';
 import type { TopicJudgement } from '../api/topicReasons.ts';
 import type { WalrusCluster } from '../api/walrusCluster.ts';
 import { topicNameOf } from '../api/walrusTopic.ts';
 import type { WalrusTopic } from '../api/walrusTopic.ts';
+import { ClusterSecrets } from '../apply/clusterSecrets.ts';
+import { Ledger } from '../apply/ledger.ts';
+import { namesOf } from '../desired/names.ts';
+import type { KubeApi } from '../kube/api.ts';
 import { assertHeld } from '../kube/lease.ts';
 import type { Term } from '../kube/lease.ts';
 import { isSilence, mirroredTopics } from '../observe/topicClient.ts';
 import type { ConnectTopics, TopicClient } from '../observe/topicClient.ts';
+import type { Denials } from '../plan/grants/grants.ts';
+import { type TopicOwner, admitTopics, mayDelete } from '../plan/grants/teamTopics.ts';
 import {
   MIRRORED,
   allowedChange,
@@ -44,6 +50,7 @@ const CREATED_MAX = 10_000;
 type TopicAdmin = TopicClient['admin'];
 
 export interface TopicReconcilerOptions extends ReportsOptions {
+  readonly api: Pick<KubeApi, 'request'>;
   readonly clock: Clock;
   readonly logger: Logger;
   readonly term: Term;
@@ -67,9 +74,16 @@ interface Visit {
   readonly topic: WalrusTopic;
   readonly info: TopicInfo | null;
   readonly paused: boolean;
+  /** null unless a team has objects. */
+  readonly owners: Ledger<TopicOwner> | null;
   readonly listed: MirroredTopics;
   /** The names of those that still belong to their source. */
   readonly mirrored: ReadonlySet<string>;
+}
+
+interface Admission extends Pick<Visit, 'owners'> {
+  readonly denials: Denials;
+  readonly holders: ReadonlyMap<string, WalrusTopic>;
 }
 
 export class TopicReconciler {
@@ -91,7 +105,7 @@ export class TopicReconciler {
   async reconcile(given: ClusterTopics): Promise<number | null> {
     const { topics, leaving } = given;
     const { lease, deleted, connect } = this.#options;
-    const place = reach(given, lease, topics[0]?.spec.cluster ?? '');
+    const place = reach(given, lease, topics[0]);
     if ('retryMs' in place) {
       const { why, retryMs } = place;
       if (why?.[1] === 'ClusterNotFound') for (const topic of leaving) deleted.forget(topic);
@@ -109,11 +123,10 @@ export class TopicReconciler {
 
   async #keepAll(
     admin: TopicAdmin,
-    { cluster, topics, leaving }: ClusterTopics & { readonly cluster: WalrusCluster },
+    given: ClusterTopics & { readonly cluster: WalrusCluster },
   ): Promise<number> {
-    const untold = new Set(topics);
-    const holders = holdersOf(topics);
-    const { paused } = cluster.spec;
+    const untold = new Set(given.topics);
+    const { paused } = given.cluster.spec;
     let areSettled = true;
     try {
       const infos = new Map((await admin.listTopics()).map((info) => [info.name, info]));
@@ -122,21 +135,15 @@ export class TopicReconciler {
       const mirrored = new Set(
         listed.topics.filter(({ mirror }) => belongsToSource(mirror)).map(({ topic }) => topic),
       );
-      for (const topic of paused ? [] : leaving) await this.#delete(admin, topic, infos);
-      for (const topic of topics) {
+      const { owners, denials, holders } = await this.#admit(admin, given, infos);
+      for (const topic of given.topics) {
         const name = topicNameOf(topic);
         const holder = holders.get(name) ?? topic;
-        if (holder !== topic) await this.#writeStatus(topic, declaredTwice(holder));
-        else if (
-          !(await this.#reconcileTopic(admin, {
-            topic,
-            info: infos.get(name) ?? null,
-            paused,
-            listed,
-            mirrored,
-          }))
-        )
-          areSettled = false;
+        const denial = denials.get(topic.metadata.uid);
+        const visit = { topic, info: infos.get(name) ?? null, paused, owners, listed, mirrored };
+        if (denial !== undefined) await this.#writeStatus(topic, ['False', 'NotGranted', denial]);
+        else if (holder !== topic) await this.#writeStatus(topic, declaredTwice(holder));
+        else if (!(await this.#reconcileTopic(admin, visit))) areSettled = false;
         untold.delete(topic);
       }
       return areSettled ? this.#options.resyncMs : RETRY_MS;
@@ -147,10 +154,37 @@ export class TopicReconciler {
     }
   }
 
+  /** Decides which objects are followed, and deletes the topics that go with theirs. */
+  async #admit(
+    admin: TopicAdmin,
+    { cluster, topics, leaving }: ClusterTopics & { readonly cluster: WalrusCluster },
+    existing: Map<string, TopicInfo>,
+  ): Promise<Admission> {
+    const place = {
+      secrets: new ClusterSecrets(this.#options),
+      cluster,
+      name: namesOf(cluster).teamTopics,
+    };
+    const hasTeams = [...topics, ...leaving].some(isOfTeam);
+    const owners = hasTeams ? await Ledger.read<TopicOwner>(place) : null;
+    const facts = { cluster, existing, owners: owners?.entries ?? new Map<string, TopicOwner>() };
+    const admission = admitTopics(facts, topics);
+    const { denials } = admission;
+    const holders = holdersOf(topics.filter(({ metadata }) => !denials.has(metadata.uid)));
+    if (cluster.spec.paused) return { owners, denials, holders };
+    await owners?.save(admission.owners); // if not, the next pass decides the same
+    for (const topic of leaving) {
+      if (mayDelete(facts, topic) && !holders.has(topicNameOf(topic)))
+        await this.#delete(admin, topic, existing);
+      else this.#options.deleted.forget(topic);
+    }
+    return { owners, denials, holders };
+  }
+
   /** @returns whether the topic is known to be as far as it can come. */
   async #reconcileTopic(
     admin: TopicAdmin,
-    { topic, info, paused, listed, mirrored }: Visit,
+    { topic, info, paused, owners, listed, mirrored }: Visit,
   ): Promise<boolean> {
     const found = info === null ? null : await look(admin, info);
     const isMirrored = mirrored.has(topicNameOf(topic));
@@ -165,7 +199,7 @@ export class TopicReconciler {
       return true;
     }
     try {
-      if (found === null) await this.#create(admin, topic);
+      if (found === null) await this.#create(admin, topic, owners);
       else
         await this.#change(admin, topic, {
           found,
@@ -203,9 +237,15 @@ export class TopicReconciler {
     return true;
   }
 
-  async #create(admin: TopicAdmin, topic: WalrusTopic): Promise<void> {
+  async #create(admin: TopicAdmin, topic: WalrusTopic, owners: Visit['owners']): Promise<void> {
     const { term, events } = this.#options;
     const wanted = newTopicOf(topic);
+    if (owners !== null && isOfTeam(topic)) {
+      // Before the topic exists, so that it is still the team's after a crash.
+      const owner = { namespace: topic.metadata.namespace };
+      const problem = await owners.save(new Map(owners.entries).set(wanted.name, owner));
+      if (problem !== null) throw new WalrusError('INVALID_CONFIG', problem);
+    }
     assertHeld(term);
     const { topicId, isNew } = await admin.createTopic({ ...wanted, ifNotExists: true });
     if (this.#created.size >= CREATED_MAX) this.#created.clear();

@@ -2,46 +2,31 @@
  * One pass over the WalrusUsers of one cluster: it asks the cluster what it has, changes what the
  * objects say, deletes users whose objects are gone, and writes down how each user is.
  */
-import type { AccessRule } from '../../base/access/access.ts';
-import type { Clock } from '../../base/system/clock.ts';
 import { isWalrusError } from '../../base/errors.ts';
 import type { Logger } from '../../base/system/log.ts';
-import type { UserQuotas } from '../../client/index.ts';
+import { isOfTeam } from '../api/declared.ts';
 import { OPERATOR_USER } from '../api/security.ts';
 import type { UserJudgement } from '../api/userReasons.ts';
 import type { WalrusCluster } from '../api/walrusCluster.ts';
-import { authenticationOf, ownSecretOf, userNameOf } from '../api/walrusUser.ts';
+import { userNameOf } from '../api/walrusUser.ts';
 import type { WalrusUser } from '../api/walrusUser.ts';
-import { UserCertificates } from '../apply/userCertificates.ts';
+import { ClusterSecrets } from '../apply/clusterSecrets.ts';
+import { Ledger } from '../apply/ledger.ts';
 import { UserSecrets } from '../apply/userSecrets.ts';
-import type { UserPassword } from '../apply/userSecrets.ts';
 import { namesOf } from '../desired/names.ts';
-import { isRefusal } from '../kube/api.ts';
-import type { KubeApi } from '../kube/api.ts';
-import { assertHeld } from '../kube/lease.ts';
-import type { Term } from '../kube/lease.ts';
-import type { ConnectUsers, UserClient } from '../observe/userClient.ts';
 import { isSilence } from '../observe/topicClient.ts';
-import { missingSupport, nameConflict } from '../plan/security/identities.ts';
-import {
-  afterChange,
-  statusBefore,
-  userChange,
-  userHolders,
-  userStatusOf,
-  userWords,
-} from '../plan/security/users.ts';
-import type { FoundUser, UserFacts } from '../plan/security/users.ts';
+import { type ConnectUsers, type UserClient, canSignIn } from '../observe/userClient.ts';
+import { type UserOwner, admitUsers } from '../plan/grants/teamUsers.ts';
+import { nameConflict } from '../plan/security/identities.ts';
+import { type KnownUsers, userHolders } from '../plan/security/users.ts';
 import { RETRY_MS, reach } from './place.ts';
 import type { Place, Reachable } from './place.ts';
-import { Reports } from './reports.ts';
-import type { ReportsOptions } from './reports.ts';
+import { UserKeeper } from './userKeeper.ts';
+import type { UserKeeperOptions, Visit } from './userKeeper.ts';
+import { deleteUser, revoke } from './userRemoval.ts';
 
-export interface UserReconcilerOptions extends ReportsOptions {
-  readonly api: Pick<KubeApi, 'request'>;
-  readonly clock: Clock;
+export interface UserReconcilerOptions extends UserKeeperOptions {
   readonly logger: Logger;
-  readonly term: Term;
   /** `namespace/name` of this installation. */
   readonly lease: string;
   readonly connect: ConnectUsers;
@@ -52,42 +37,24 @@ export interface UserReconcilerOptions extends ReportsOptions {
 /** The WalrusUsers that name a cluster, and what is known of it. */
 export interface ClusterUsers extends Place {
   readonly users: readonly WalrusUser[];
+  /** Whether `users` has all of a team's namespace. */
+  readonly isSeen: (namespace: string) => boolean;
 }
 
-/** What a cluster has. */
-interface Known {
-  readonly names: ReadonlySet<string>;
-  readonly rules: readonly AccessRule[];
-  readonly limits: readonly UserQuotas[];
-}
-
-/** A pass over a cluster that answers. */
-interface Visit {
-  readonly cluster: WalrusCluster;
-  readonly admin: UserClient['admin'];
-  /** '' without TLS. */
-  readonly ca: string;
-  readonly known: Known;
-  /** The users that are not reported yet, by UID, with their latest status. */
-  readonly untold: Map<string, WalrusUser>;
+interface Declarations extends Pick<ClusterUsers, 'users' | 'isSeen'> {
+  readonly managed: ReadonlyMap<string, string>;
+  readonly owners: Ledger<UserOwner>;
 }
 
 export class UserReconciler {
   readonly #options: UserReconcilerOptions;
   readonly #secrets: UserSecrets;
-  readonly #certificates: UserCertificates;
-  readonly #reports: Reports;
-  /**
-   * By UID: the version of a Secret that was rewritten with the same password. It is kept until the
-   * status has it, because that write can conflict, and the watch lags.
-   */
-  readonly #rewrittenVersions = new Map<string, string>();
+  readonly #keeper: UserKeeper;
 
   constructor(options: UserReconcilerOptions) {
     this.#options = options;
     this.#secrets = new UserSecrets(options);
-    this.#certificates = new UserCertificates(options);
-    this.#reports = new Reports(options);
+    this.#keeper = new UserKeeper(options);
   }
 
   /**
@@ -96,7 +63,7 @@ export class UserReconciler {
    */
   async reconcile(given: ClusterUsers): Promise<number | null> {
     const { lease, resyncMs } = this.#options;
-    const place = reach(given, lease, given.users[0]?.spec.cluster ?? '');
+    const place = reach(given, lease, given.users[0]);
     if ('retryMs' in place) {
       if (place.why !== null) await this.#tellAll(given.users, place.why);
       return place.retryMs;
@@ -105,29 +72,43 @@ export class UserReconciler {
     const users = given.users.filter((user) => !isOperator(user));
     const { cluster } = place;
     const managed = await this.#secrets.managed(cluster);
-    if ((managed?.size ?? 0) + users.length === 0) return null;
+    const owners = await this.#ledger<UserOwner>(cluster, namesOf(cluster).teamUsers);
+    if ((managed?.size ?? 0) + owners.entries.size + users.length === 0) return null;
     if (managed === null) {
       const message = `The Secret ${namesOf(cluster).users} belongs to something else. Delete it, or give the WalrusCluster another name`;
       await this.#tellAll(users, ['False', 'SecretUnusable', message]);
       return resyncMs;
     }
-    if (!cluster.spec.paused) return await this.#visit(place, { users, managed });
+    if (!cluster.spec.paused) return await this.#visit(place, { ...given, users, managed, owners });
     await this.#tellAll(users, ['Unknown', 'ClusterPaused', PAUSED]);
     return null;
   }
 
-  async #visit(
-    { cluster, addresses, access }: Reachable,
-    { users, managed }: { users: readonly WalrusUser[]; managed: ReadonlyMap<string, string> },
-  ): Promise<number> {
-    const untold = new Map(users.map((user) => [user.metadata.uid, user]));
-    const client = await this.#options.connect(addresses, access);
+  #ledger<Entry>(cluster: WalrusCluster, name: string): Promise<Ledger<Entry>> {
+    return Ledger.read({ secrets: new ClusterSecrets(this.#options), cluster, name });
+  }
+
+  async #visit({ cluster, addresses, access }: Reachable, declared: Declarations): Promise<number> {
+    const { connect } = this.#options;
+    const untold = new Map(declared.users.map((user) => [user.metadata.uid, user]));
+    const passwords = await this.#ledger<string>(cluster, namesOf(cluster).passwords);
+    const client = await connect(addresses, access);
     try {
-      const { admin } = client;
-      const { ca = '' } = access.tls ?? {};
-      const visit = { cluster, admin, ca, untold, known: await look(admin) };
-      const known = await this.#deleteGone(visit, managed);
-      const areSettled = await this.#keepAll({ ...visit, known });
+      const known = await look(client.admin);
+      let visit: Visit = {
+        cluster,
+        admin: client.admin,
+        ca: access.tls?.ca ?? '',
+        untold,
+        known,
+        generated: new Map([...passwords.entries].filter(([name]) => known.names.has(name))),
+        canSignIn: (user, password) =>
+          canSignIn(connect, addresses, { ...access, signIn: { user, password } }),
+      };
+      visit = { ...visit, known: await this.#enforceGrants(visit, declared) };
+      visit = { ...visit, known: await this.#deleteGone(visit, declared.managed) };
+      const areSettled = await this.#keepAll(visit);
+      await passwords.save(visit.generated); // users work without it
       return areSettled ? this.#options.resyncMs : RETRY_MS;
     } catch (error) {
       if (!isWalrusError(error) || !isSilence(error)) throw error;
@@ -139,24 +120,47 @@ export class UserReconciler {
   }
 
   /**
+   * Reports the objects of teams that are not followed. The others are written down before they get
+   * any access, so that it can always be ended.
+   * @returns what the cluster still has.
+   */
+  async #enforceGrants(visit: Visit, { users, isSeen, owners }: Declarations): Promise<KnownUsers> {
+    const admission = admitUsers({ ...visit, isSeen, owners: owners.entries }, users);
+    const known = await revoke({ ...this.#options, ...visit }, admission);
+    const problem = await owners.save(admission.owners);
+    for (const user of users.filter(isOfTeam)) {
+      const { uid } = user.metadata;
+      const denial = admission.denials.get(uid);
+      if (denial === undefined && owners.entries.get(userNameOf(user))?.uid === uid) continue;
+      const reason = denial === undefined ? 'Refused' : 'NotGranted';
+      const found = { rules: [], limits: {} };
+      await this.#keeper.writeStatus(user, ['False', reason, denial ?? problem ?? ''], { found });
+      visit.untold.delete(uid);
+    }
+    return known;
+  }
+
+  /**
    * Deletes the users whose objects are gone. A new object of the same name is about a new user.
    * @returns what the cluster still has.
    */
-  async #deleteGone(visit: Visit, managed: ReadonlyMap<string, string>): Promise<Known> {
-    const { cluster, known, untold } = visit;
+  async #deleteGone(visit: Visit, managed: ReadonlyMap<string, string>): Promise<KnownUsers> {
+    const { cluster, untold } = visit;
+    let { known } = visit;
     const holders = holdersOf(visit);
-    const leaving = [...holders].filter(([, { spec }]) => spec.deletionPolicy === 'Delete');
+    const leaving = [...holders].filter(
+      ([, user]) => user.spec.deletionPolicy === 'Delete' && !isOfTeam(user),
+    );
     const wanted = new Map(leaving.map(([name, { metadata }]) => [name, metadata.uid]));
     const gone = new Map([...managed].filter(([, uid]) => !untold.has(uid)));
     const noted = new Map([...wanted, ...gone]);
     await this.#secrets.manage(cluster, { before: managed, after: noted });
-    for (const name of gone.keys()) await this.#delete(visit, name);
+    for (const name of gone.keys()) {
+      known = await deleteUser({ ...this.#options, ...visit, known }, name);
+      visit.generated.delete(name);
+    }
     await this.#secrets.manage(cluster, { before: noted, after: wanted });
-    return {
-      names: new Set([...known.names].filter((name) => !gone.has(name))),
-      rules: known.rules.filter(({ principal }) => !gone.has(principal)),
-      limits: known.limits.filter(({ user }) => !gone.has(user)),
-    };
+    return known;
   }
 
   /** @returns whether all users are as far as they can come. */
@@ -167,158 +171,22 @@ export class UserReconciler {
     for (const user of users) {
       const holder = holders.get(userNameOf(user)) ?? user;
       const conflict = nameConflict(visit.cluster, user, visit.known.names);
-      if (conflict !== null) await this.#writeStatus(user, ['False', 'Reserved', conflict]);
+      if (conflict !== null) await this.#keeper.writeStatus(user, ['False', 'Reserved', conflict]);
       else if (holder !== user)
-        await this.#writeStatus(user, ['False', 'DeclaredTwice', twice(holder)]);
-      else if (!(await this.#reconcileUser(visit, user))) areSettled = false;
+        await this.#keeper.writeStatus(user, ['False', 'DeclaredTwice', twice(holder)]);
+      else if (!(await this.#keeper.keep(visit, user))) areSettled = false;
       visit.untold.delete(user.metadata.uid);
     }
     return areSettled;
   }
 
-  /** @returns false if it is worth trying again soon. */
-  async #reconcileUser(visit: Visit, user: WalrusUser): Promise<boolean> {
-    const { untold } = visit;
-    try {
-      if (authenticationOf(user) === 'Password') await this.#keepWithPassword(visit, user);
-      else await this.#keepWithoutPassword(visit, user);
-      return true;
-    } catch (error) {
-      const isOfCluster = isWalrusError(error) && !isSilence(error);
-      if (!isOfCluster && !isRefusal(error)) throw error;
-      const latest = untold.get(user.metadata.uid) ?? user;
-      await this.#writeStatus(latest, ['False', 'Refused', error.message]);
-      // A new cluster has all features within seconds.
-      return !isOfCluster || error.code !== 'FEATURE_UNAVAILABLE';
-    }
-  }
-
-  async #keepWithPassword(visit: Visit, user: WalrusUser): Promise<void> {
-    const { cluster, ca, known, untold } = visit;
-    const isThere = known.names.has(userNameOf(user));
-    const password = await this.#secrets.passwordOf(cluster, user, { ca, isThere });
-    if (password !== null && 'problem' in password) {
-      await this.#writeStatus(user, ['False', 'SecretUnusable', password.problem]);
-      return;
-    }
-    await this.#setPassword(visit, user, password);
-    const found = await this.#change(visit, user);
-    const changed = untold.get(user.metadata.uid) ?? user;
-    if (password === null) {
-      await this.#writeStatus(changed, ['True', 'PasswordKept', keptMessage(user)], { found });
-      return;
-    }
-    const { secretName, version: passwordVersion } = password;
-    const login = { ca, password: password.password };
-    const remark = await this.#secrets.keepProperties(cluster, user, login);
-    await this.#writeStatus(changed, ['True', 'AsDeclared', remark], {
-      found,
-      secretName,
-      passwordVersion,
-    });
-  }
-
-  /** ACLs come first: removing one must take effect whatever else is wrong. */
-  async #keepWithoutPassword(visit: Visit, user: WalrusUser): Promise<void> {
-    const { cluster, untold } = visit;
-    const found = await this.#change(visit, user);
-    const changed = untold.get(user.metadata.uid) ?? user;
-    const missing = missingSupport(cluster, user);
-    const hasClientCa = cluster.spec.security?.tls?.clientCaSecretName !== undefined;
-    if (missing !== null || authenticationOf(user) !== 'Certificate' || hasClientCa) {
-      await this.#writeStatus(changed, missing ?? ['True', 'AsDeclared', ''], { found });
-      return;
-    }
-    const problem = await this.#certificates.keep(cluster, user, this.#options.clock.wallMs());
-    const secretName = ownSecretOf(user);
-    if (problem === null)
-      await this.#writeStatus(changed, ['True', 'AsDeclared', ''], { found, secretName });
-    else await this.#writeStatus(changed, ['False', 'SecretUnusable', problem], { found });
-  }
-
-  /** @returns what the cluster has then. */
-  async #change({ admin, known, untold }: Visit, user: WalrusUser): Promise<FoundUser> {
-    const { clock, term } = this.#options;
-    const name = userNameOf(user);
-    const before = foundOf(known, name);
-    const change = userChange(user, before);
-    if (change === null) return before;
-    const status = statusBefore(user, change, clock.wallMs());
-    untold.set(user.metadata.uid, await this.#reports.write(user, status));
-    const { add, remove, limits } = change;
-    assertHeld(term);
-    if (add.length + remove.length > 0) await admin.alterAcls({ add, remove });
-    if (Object.keys(limits).length > 0) await admin.alterUserQuotas(name, limits);
-    await this.#record(user, userWords(change));
-    return afterChange(before, change);
-  }
-
-  async #setPassword(
-    { admin, known: { names } }: Visit,
-    user: WalrusUser,
-    password: UserPassword | null,
-  ): Promise<void> {
-    const name = userNameOf(user);
-    if (password === null) return;
-    // Setting the same password again would invalidate the user's HTTP session tokens.
-    const { uid } = user.metadata;
-    const reported = user.status?.passwordVersion ?? '';
-    const applied = this.#rewrittenVersions.get(uid) ?? reported;
-    this.#rewrittenVersions.delete(uid);
-    if (names.has(name) && [password.version, password.earlierVersion].includes(applied)) {
-      if (password.version !== reported) this.#rewrittenVersions.set(uid, password.version);
-      return;
-    }
-    assertHeld(this.#options.term);
-    await admin.upsertUser({ name, password: password.password });
-    const what = names.has(name) ? 'has the password of' : 'was created with the password in';
-    await this.#record(user, `The user ${name} ${what} the Secret ${password.secretName}`);
-  }
-
-  /**
-   * With all rules and limits: without them, a user of the same name that is created later may do
-   * nothing. The user goes first, because a rule may have denied something.
-   */
-  async #delete({ admin, known, cluster }: Visit, name: string): Promise<void> {
-    const { term, logger } = this.#options;
-    const { rules, limits } = foundOf(known, name);
-    const none = Object.fromEntries(Object.keys(limits).map((limit) => [limit, null]));
-    assertHeld(term);
-    if (known.names.has(name)) await admin.deleteUser(name);
-    if (rules.length > 0) await admin.alterAcls({ remove: rules });
-    if (Object.keys(none).length > 0) await admin.alterUserQuotas(name, none);
-    const of = `${cluster.metadata.namespace}/${cluster.metadata.name}`;
-    logger.log('info', 'deleted a user with its WalrusUser', { cluster: of, user: name });
-  }
-
-  async #record(user: WalrusUser, message: string): Promise<void> {
-    await this.#options.events.record(user, { type: 'Normal', reason: 'UserChanged', message });
-  }
-
   async #tellAll(users: readonly WalrusUser[], judgement: UserJudgement): Promise<void> {
-    for (const user of users) await this.#writeStatus(user, judgement);
-  }
-
-  async #writeStatus(
-    user: WalrusUser,
-    judgement: UserJudgement,
-    facts: UserFacts = {},
-  ): Promise<void> {
-    const nowMs = this.#options.clock.wallMs();
-    await this.#reports.write(user, userStatusOf(user, judgement, { facts, nowMs }));
+    for (const user of users) await this.#keeper.writeStatus(user, judgement);
   }
 }
 
 const RESERVED = `The operator authenticates as ${OPERATOR_USER}. Create the WalrusUser with another name`;
 const PAUSED = 'Unset spec.paused on the WalrusCluster to reconcile this user';
-const KEPT =
-  'The user existed before, and keeps its password. Name a Secret in spec.password to change it';
-
-/** The API server fills in `Delete`, so the operator cannot tell whether anybody chose it. */
-function keptMessage({ spec }: WalrusUser): string {
-  if (spec.deletionPolicy !== 'Delete') return KEPT;
-  return `${KEPT}. Deleting this WalrusUser deletes the user: set spec.deletionPolicy to Retain to keep it`;
-}
 
 function isOperator(user: WalrusUser): boolean {
   return userNameOf(user) === OPERATOR_USER;
@@ -334,14 +202,7 @@ function twice(holder: WalrusUser): string {
   return `WalrusUser ${holder.metadata.name} declares the same user and takes precedence. Delete one of the two`;
 }
 
-async function look(admin: UserClient['admin']): Promise<Known> {
+async function look(admin: UserClient['admin']): Promise<KnownUsers> {
   const names = new Set(await admin.listUsers());
   return { names, rules: await admin.listAcls(), limits: await admin.listUserQuotas() };
-}
-
-function foundOf({ rules, limits }: Known, name: string): FoundUser {
-  return {
-    rules: rules.filter(({ principal }) => principal === name),
-    limits: limits.find(({ user }) => user === name)?.quotas ?? {},
-  };
 }

@@ -32,6 +32,10 @@ export interface Names {
   readonly access: string;
   /** The Secret with the names of the users that are deleted with their WalrusUsers. */
   readonly users: string;
+  /** Ledgers: generated passwords, and which namespace has made which user and topic. */
+  readonly passwords: string;
+  readonly teamUsers: string;
+  readonly teamTopics: string;
 }
 
 export function namesOf({ metadata: { name } }: WalrusCluster): Names {
@@ -49,6 +53,9 @@ export function namesOf({ metadata: { name } }: WalrusCluster): Names {
     bundle: `${name}-ca-bundle`,
     access: `${name}-access`,
     users: `${name}-users`,
+    passwords: `${name}-passwords-ledger`,
+    teamUsers: `${name}-users-ledger`,
+    teamTopics: `${name}-topics-ledger`,
   };
 }
 

@@ -1,4 +1,5 @@
 /** What Kubernetes may do to the pods, and who may connect to them. */
+import { clientNamespacesOf } from '../api/security.ts';
 import type { WalrusCluster } from '../api/walrusCluster.ts';
 import { externalListeners } from './listeners.ts';
 import {
@@ -117,7 +118,7 @@ export function networkPolicy(
 }
 
 function clientsOf({ spec }: WalrusCluster, own: readonly object[]): object {
-  const { clientNamespaces: values } = spec.security ?? {};
+  const values = clientNamespacesOf(spec);
   return values === undefined ? {} : { from: [...own, ...podsIn(values)] };
 }
 

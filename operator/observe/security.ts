@@ -41,15 +41,22 @@ export interface SecretTexts {
   readonly ownerUid: string;
   readonly version: string;
   readonly texts: Readonly<Record<string, string>>;
+  readonly labels: Readonly<Record<string, string>>;
+  readonly annotations: Readonly<Record<string, string>>;
 }
+
+/** A name in the cluster's namespace, or in another one. */
+export type SecretPlace = string | { readonly namespace: string; readonly name: string };
 
 /** @throws {KubeError} */
 export async function readSecret(
   api: Requests,
   cluster: WalrusCluster,
-  name: string,
+  place: SecretPlace,
 ): Promise<SecretTexts | null> {
-  const path = objectPath(kindOf('Secret'), cluster.metadata.namespace, name);
+  const { namespace, name } =
+    typeof place === 'string' ? { ...cluster.metadata, name: place } : place;
+  const path = objectPath(kindOf('Secret'), namespace, name);
   try {
     const secret = (await api.request({ method: 'GET', path })) as Stored;
     const data = (secret['data'] ?? {}) as Readonly<Record<string, string>>;
@@ -64,6 +71,8 @@ export async function readSecret(
       ownerUid: controllerOf(secret)?.uid ?? '',
       version: `${uid}/${resourceVersion}`,
       texts: Object.fromEntries(texts) as SecretTexts['texts'],
+      labels: (secret.metadata['labels'] ?? {}) as SecretTexts['labels'],
+      annotations: (secret.metadata['annotations'] ?? {}) as SecretTexts['annotations'],
     };
   } catch (error) {
     if (isKubeError(error, 404)) return null;

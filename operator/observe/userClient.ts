@@ -1,10 +1,12 @@
 /** What the operator uses of a client to manage users. */
+import { isWalrusError } from '../../base/errors.ts';
 import type { Client } from '../../client/index.ts';
 import type { ClientAccess } from './clusterAccess.ts';
 
 export interface UserClient {
   readonly admin: Pick<
     Client['admin'],
+    | 'listTopics'
     | 'listUsers'
     | 'upsertUser'
     | 'deleteUser'
@@ -22,3 +24,22 @@ export type ConnectUsers = (
   addresses: readonly string[],
   access: ClientAccess,
 ) => Promise<UserClient>;
+
+/** Tries the credentials of `access`. @throws {WalrusError} if the cluster does not answer. */
+export async function canSignIn(
+  connect: ConnectUsers,
+  addresses: readonly string[],
+  access: ClientAccess,
+): Promise<boolean> {
+  let client: UserClient | undefined;
+  try {
+    client = await connect(addresses, access);
+    await client.admin.listTopics(); // needs no ACL
+    return true;
+  } catch (error) {
+    if (!isWalrusError(error, 'AUTHENTICATION_FAILED', 'OVERLOADED')) throw error;
+    return false;
+  } finally {
+    client?.abort();
+  }
+}

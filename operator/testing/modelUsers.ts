@@ -2,7 +2,9 @@
  * The users and ACLs of model clusters, as the client library shows them to one operator.
  */
 import type { AccessRule } from '../../base/access/access.ts';
+import { WalrusError } from '../../base/errors.ts';
 import type { UserQuotas } from '../../client/index.ts';
+import type { ClientAccess } from '../observe/clusterAccess.ts';
 import type { UserClient } from '../observe/userClient.ts';
 import type { ModelNodes } from '../plan/testing/nodes.ts';
 import { modelConnection } from './modelConnection.ts';
@@ -32,7 +34,7 @@ export class ModelUsers {
   /** A connection of one process. */
   connect(
     addresses: readonly string[],
-    world: ConnectingWorld,
+    world: ConnectingWorld & Pick<ClientAccess, 'signIn'>,
     onAct: (what: string, nodes: ModelNodes) => void,
   ): UserClient {
     const askNodes = modelConnection(addresses, world);
@@ -47,6 +49,11 @@ export class ModelUsers {
     return {
       abort: () => undefined,
       admin: {
+        listTopics: async () => {
+          const { user = '', password } = world.signIn ?? {};
+          if (await ask(({ passwords }) => passwords.get(user) === password)) return [];
+          throw new WalrusError('AUTHENTICATION_FAILED', 'Wrong user name or password');
+        },
         listUsers: () => ask(({ passwords }) => [...passwords.keys()].sort()),
         listAcls: () => ask(({ rules }) => rules),
         listUserQuotas: () =>

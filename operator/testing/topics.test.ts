@@ -72,7 +72,7 @@ test('a topic is created once its cluster is there, and follows its object', asy
     segmentBytes: 2 ** 20,
   });
   expect(world.events('orders')).toEqual([
-    'This namespace has no WalrusCluster sea, or it is being deleted',
+    'There is no WalrusCluster ocean/sea, or it is being deleted',
     'The topic orders was created',
     'Changed: partitions 4 (was 2), retention default (was 7d), segmentBytes 1MiB (was 1000B)',
   ]);

@@ -205,6 +205,57 @@ test('a password comes from a Secret that is there, and changes with it', async 
   expect(world.passwords).toEqual({ shop: 'second' });
 });
 
+test('without the Secret of its password, a user loses rights and gains none', async () => {
+  const world = await UserWorld.open();
+  const password = { secretName: 'mine', key: 'password' };
+  world.putSecret('mine', 'first');
+  world.declare('shop', { password, rules: [WRITE] });
+  await world.run(1000);
+  world.server.remove('Secret', NAMESPACE, 'mine');
+  world.declare('shop', { password, rules: [{ ...WRITE, name: 'refunds' }] });
+  await world.run(1000);
+  expect([world.reason('shop'), world.rules]).toEqual(['SecretUnusable', []]);
+  world.putSecret('mine', 'first');
+  await world.run(MINUTE_MS);
+  expect(world.rules).toEqual(['shop Write literal refunds']);
+});
+
+test('objects that are applied again get their Secrets back, and no password is reset', async () => {
+  const world = await UserWorld.open();
+  for (const name of ['shop', 'changed']) world.declare(name);
+  await world.run(1000);
+  world.inCluster.passwords.set('changed', 'by hand');
+  const { passwords } = world;
+  const restore = loseObjects(world, ['WalrusCluster', USER_KIND]);
+  await world.run(MINUTE_MS);
+  expect(world.passwordIn('sea-user-shop')).toBe('');
+  restore('WalrusCluster', USER_KIND);
+  await world.run(5 * MINUTE_MS);
+  expect([world.passwords, world.passwordIn('sea-user-shop')]).toEqual([
+    passwords,
+    passwords['shop'],
+  ]);
+  expect([world.reason('shop'), world.reason('changed')]).toEqual(['AsDeclared', 'PasswordKept']);
+});
+
+test("a Secret's labels and annotations survive a rotation, and follow the template", async () => {
+  const world = await UserWorld.open();
+  const metadata = () => world.server.find('Secret', NAMESPACE, 'sea-user-shop')!.metadata;
+  const secretTemplate = { labels: { team: 'shop' }, annotations: { reload: 'true' } };
+  world.declare('shop', { secretTemplate });
+  await world.run(1000);
+  world.server.remove('Secret', NAMESPACE, 'sea-user-shop');
+  await world.run(MINUTE_MS);
+  expect(metadata()).toMatchObject(secretTemplate);
+  const { length } = world.writes;
+  world.declare('shop');
+  await world.run(MINUTE_MS);
+  expect(JSON.stringify([metadata()['labels'], metadata()['annotations']])).not.toMatch(
+    /team|reload/,
+  );
+  expect(world.writes.slice(length).join()).not.toContain('put user');
+});
+
 test('a user that is there keeps its password; a second object for it has no effect', async () => {
   const world = await UserWorld.open();
   world.inCluster.passwords.set('Ann Smith', 'own');

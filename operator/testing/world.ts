@@ -16,7 +16,7 @@ import {
   operatorOf,
 } from '../api/walrusCluster.ts';
 import type { WalrusCluster } from '../api/walrusCluster.ts';
-import { Operator } from '../controller/operator.ts';
+import { Operator, type OperatorOptions } from '../controller/operator.ts';
 import { DATA } from '../desired/names.ts';
 import { isReady } from '../kube/testing/disruption.ts';
 import { FakeApiServer } from '../kube/testing/fakeApiServer.ts';
@@ -77,6 +77,8 @@ export class World {
   /** When operators began to look at a cluster. */
   readonly passes: { readonly name: string; readonly atMs: number }[] = [];
   logger: Logger = SILENT;
+  /** What the next operators watch. */
+  scope: Pick<OperatorOptions, 'namespace' | 'teamNamespaces'> = { namespace: null };
   /** Called after each write, the leases among them, while its answer is not there yet. */
   onWritten: (by: OperatorProcess) => void = () => undefined;
 
@@ -110,11 +112,13 @@ export class World {
       makeVerifiers: (_name, password) => password,
       connectTopics: (addresses) =>
         Promise.resolve(this.topics.connect(addresses, { kubernetes, scheduler, process }, onAct)),
-      connectUsers: (addresses) =>
-        Promise.resolve(this.users.connect(addresses, { kubernetes, scheduler, process }, onAct)),
+      connectUsers: (addresses, { signIn }) =>
+        Promise.resolve(
+          this.users.connect(addresses, { kubernetes, scheduler, process, signIn }, onAct),
+        ),
       clock: new SimClock(scheduler, process, { offsetMs: WALL_MS }),
       defaults: { imageRepository: 'walrus', version: '1.0.0' },
-      namespace: null,
+      ...this.scope,
       leaseNamespace: LEASE_NAMESPACE,
       leaseName,
       identity: name,

@@ -85,6 +85,8 @@ spec:
                     2 * self.placement.nodesPerHost"
                   message: replicas counts all nodes, and must be more than twice placement.nodesPerHost, so that they need three hosts.
                     For fewer hosts, use placement.allowSharedHosts instead
+                - rule: "!has(self.grants) || size(self.grants) == 0 || (has(self.security) && self.security.accessControl == 'Enforced')"
+                  message: "grants need security.accessControl: Enforced, which keeps the namespaces apart"
                 - rule: "!(has(self.listeners) && has(self.listeners.external) && self.listeners.external.exists(it, has(it.security) &&
                     (has(it.security.tls) && it.security.tls != 'Disabled'))) || (has(self.security) &&
                     (has(self.security.tls) && self.security.tls.clients != 'Disabled'))"
@@ -1675,13 +1677,122 @@ spec:
                       type: array
                       maxItems: 32
                       x-kubernetes-list-type: atomic
-                      description: "With networkPolicy, restricts the client port to pods in these namespaces. Default: unrestricted."
+                      description: "With networkPolicy, restricts the client port to pods in these namespaces, and in those with a grant.
+                        Default: unrestricted."
                       items:
                         type: string
                         maxLength: 63
                         x-kubernetes-validations:
                           - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
                             message: "must be a namespace name: lower-case letters, digits and hyphens"
+                grants:
+                  type: array
+                  maxItems: 64
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys:
+                    - namespace
+                  x-kubernetes-validations:
+                    - rule: self.all(a, self.all(b, a.__namespace__ == b.__namespace__ || a.prefixes.all(p, b.prefixes.all(q,
+                        !p.startsWith(q)))))
+                      message: "the prefixes of two namespaces must not overlap: use readTopics to share a team's topics"
+                  description: "Other namespaces that may declare WalrusTopics and WalrusUsers: see docs/kubernetes-teams.md. Default:
+                    none."
+                  items:
+                    type: object
+                    required:
+                      - namespace
+                      - prefixes
+                    properties:
+                      namespace:
+                        type: string
+                        maxLength: 63
+                        x-kubernetes-validations:
+                          - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
+                            message: "must be a namespace name: lower-case letters, digits and hyphens"
+                        description: The namespace that may declare topics and users.
+                      prefixes:
+                        type: array
+                        maxItems: 4
+                        x-kubernetes-list-type: atomic
+                        description: Its topics, groups, transactional ids and users with a password begin with one of these.
+                        items:
+                          type: string
+                          maxLength: 64
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^[A-Za-z0-9][A-Za-z0-9._-]*[._-]$')
+                              message: must be a prefix that ends with . _ or -, such as shop- (without a *)
+                      readTopics:
+                        type: array
+                        maxItems: 64
+                        x-kubernetes-list-type: atomic
+                        description: "Further topics that its users may read: literals (orders) or prefixes (orders-*)."
+                        items:
+                          type: string
+                          maxLength: 249
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^([A-Za-z0-9._-]+\*?|\*)$')
+                              message: must be a topic name such as orders, orders-* or *
+                      adoptExisting:
+                        default: false
+                        type: boolean
+                        description: Whether its objects may take over topics and users within its prefixes that others have made.
+                      maxTopics:
+                        minimum: 0
+                        maximum: 1000
+                        default: 100
+                        type: integer
+                        description: The most topics that its WalrusTopics may have made or adopted, retained ones included.
+                      maxPartitions:
+                        minimum: 0
+                        default: 1000
+                        type: integer
+                        description: The most partitions of those topics together.
+                      clientsManageTopics:
+                        default: false
+                        type: boolean
+                        description: Whether its ACLs may allow Create, Alter, AlterConfigs and All on its topics, as Kafka Streams needs. Such
+                          clients can exceed maxTopics and maxPartitions.
+                      maxUsers:
+                        minimum: 0
+                        maximum: 100
+                        default: 20
+                        type: integer
+                        description: The most users that it may have.
+                      userLimits:
+                        type: object
+                        description: "The quotas of each of its users, which a WalrusUser may only lower. Default: the cluster's default quotas,
+                          which it cannot change."
+                        properties:
+                          produceBytesPerSecond:
+                            type: string
+                            maxLength: 16
+                            description: The maximum number of bytes per second that the user may send to each node. From 64KiB to 1024GiB, or
+                              unlimited.
+                            x-kubernetes-validations:
+                              - rule: "self == 'unlimited' || (self.matches('^[0-9]+(GiB|MiB|KiB|B)?$') && [double(self.find('^[0-9]+')) * {'': 1.0,
+                                  'GiB': 1073741824.0, 'MiB': 1048576.0, 'KiB': 1024.0, 'B':
+                                  1.0}[self.find('[A-Za-z]*$')]].all(v, v >= 65536.0 && v <= 1099511627776.0))"
+                                message: must be a size in 64KiB..1024GiB (units KiB, MiB, GiB), or unlimited
+                          consumeBytesPerSecond:
+                            type: string
+                            maxLength: 16
+                            description: The maximum number of bytes per second that the user may receive from each node. From 64KiB to 1024GiB, or
+                              unlimited.
+                            x-kubernetes-validations:
+                              - rule: "self == 'unlimited' || (self.matches('^[0-9]+(GiB|MiB|KiB|B)?$') && [double(self.find('^[0-9]+')) * {'': 1.0,
+                                  'GiB': 1073741824.0, 'MiB': 1048576.0, 'KiB': 1024.0, 'B':
+                                  1.0}[self.find('[A-Za-z]*$')]].all(v, v >= 65536.0 && v <= 1099511627776.0))"
+                                message: must be a size in 64KiB..1024GiB (units KiB, MiB, GiB), or unlimited
+                          requestsPerSecond:
+                            minimum: 1
+                            maximum: 1000000000
+                            type: integer
+                            description: The maximum number of requests per second that the user may send to each node.
+                          connections:
+                            minimum: 1
+                            maximum: 1000000
+                            type: integer
+                            description: The maximum number of connections that the user may use on each node.
                 networkPolicy:
                   default: false
                   type: boolean

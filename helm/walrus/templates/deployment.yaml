@@ -60,6 +60,9 @@ spec:
             {{- end }}
             {{- with .Values.operator.watchNamespace }}
             - --namespace={{ . }}
+            {{- with $.Values.operator.teamNamespaces }}
+            - --team-namespaces={{ join "," . }}
+            {{- end }}
             {{- end }}
             {{- if .Capabilities.APIVersions.Has "security.openshift.io/v1" }}
             - --platform-user-ids

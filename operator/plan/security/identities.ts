@@ -1,6 +1,6 @@
 /** Decides whether a WalrusUser can authenticate as it declares. Pure. */
 import { groupPrincipal, isGroupPrincipal } from '../../../base/access/principals.ts';
-import { wantedTls } from '../../api/security.ts';
+import { clientNamespacesOf, wantedTls } from '../../api/security.ts';
 import type { UserJudgement } from '../../api/userReasons.ts';
 import type { WalrusCluster } from '../../api/walrusCluster.ts';
 import {
@@ -63,7 +63,8 @@ function tokenProblem(cluster: WalrusCluster, user: WalrusUser): string | null {
 }
 
 function policyProblem({ spec }: WalrusCluster, user: WalrusUser): string | null {
-  const { clientNamespaces, httpNamespaces = [] } = spec.security ?? {};
+  const clientNamespaces = clientNamespacesOf(spec);
+  const { httpNamespaces = [] } = spec.security ?? {};
   const { serviceAccount } = user.spec;
   if (!spec.networkPolicy || clientNamespaces === undefined || serviceAccount === undefined)
     return null;

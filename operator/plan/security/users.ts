@@ -1,12 +1,13 @@
 /**
  * Plans the changes and status of a WalrusUser. Pure. Only ACLs and quotas that the spec lists, or
- * once listed, are managed.
+ * once listed, are managed, but all of a team's user.
  */
 import type { AccessRule } from '../../../base/access/access.ts';
 import { ANY } from '../../../base/access/access.ts';
 import { ALL_BYTE_UNITS, readQuantity } from '../../../base/text/quantity.ts';
 import { USER_LIMIT_NAMES } from '../../../base/access/userLimits.ts';
 import type { UserLimitName } from '../../../base/access/userLimits.ts';
+import { isOfTeam } from '../../api/declared.ts';
 import { UNLIMITED } from '../../api/topicSettings.ts';
 import type { UserJudgement } from '../../api/userReasons.ts';
 import { userNameOf } from '../../api/walrusUser.ts';
@@ -15,6 +16,23 @@ import { readyCondition } from '../readyCondition.ts';
 
 type LimitValue = number | typeof UNLIMITED;
 type Limits = { readonly [Name in UserLimitName]?: LimitValue };
+
+type DeclaredRule = NonNullable<WalrusUser['spec']['rules']>[number];
+
+/** What a cluster has. */
+export interface KnownUsers {
+  /** Those with a password. */
+  readonly names: ReadonlySet<string>;
+  readonly rules: readonly AccessRule[];
+  readonly limits: readonly { readonly user: string; readonly quotas: Limits }[];
+}
+
+export function foundOf({ rules, limits }: KnownUsers, name: string): FoundUser {
+  return {
+    rules: rules.filter(({ principal }) => principal === name),
+    limits: limits.find(({ user }) => user === name)?.quotas ?? {},
+  };
+}
 
 /** A user's state in the cluster. */
 export interface FoundUser {
@@ -38,18 +56,30 @@ export function userChange(user: WalrusUser, { rules, limits }: FoundUser): User
   const add = wanted.filter((rule) => !known.has(ruleText(rule)));
   const remove = rules.filter((rule) => {
     const text = ruleText(rule);
-    return applied.has(text) && !texts.has(text);
+    return (applied.has(text) || isOfTeam(user)) && !texts.has(text);
   });
   const changes = limitChanges(user, limits);
   if (add.length + remove.length + changes.length === 0) return null;
   return { add, remove, limits: Object.fromEntries(changes) };
 }
 
+/** The part of a change that is safe whoever knows the password. @returns null if there is none. */
+export function restrictionOf(change: UserChange | null): UserChange | null {
+  if (change === null) return null;
+  const { limits } = change;
+  const add = change.add.filter(({ effect }) => effect === 'deny');
+  const remove = change.remove.filter(({ effect }) => effect === 'allow');
+  return add.length + remove.length + Object.keys(limits).length === 0
+    ? null
+    : { add, remove, limits };
+}
+
 function limitChanges(
-  { spec, status }: WalrusUser,
+  user: WalrusUser,
   limits: Limits,
 ): readonly (readonly [UserLimitName, LimitValue | null])[] {
-  const applied = status?.appliedLimits ?? [];
+  const { spec, status } = user;
+  const applied = isOfTeam(user) ? USER_LIMIT_NAMES : (status?.appliedLimits ?? []);
   return USER_LIMIT_NAMES.flatMap((name): [UserLimitName, LimitValue | null][] => {
     const now = limits[name];
     const given = spec.limits?.[name];
@@ -58,7 +88,7 @@ function limitChanges(
   });
 }
 
-function limitOf(value: string | number): LimitValue {
+export function limitOf(value: string | number): LimitValue {
   if (value === UNLIMITED) return UNLIMITED;
   return typeof value === 'number' ? value : (readQuantity(value, ALL_BYTE_UNITS) ?? UNLIMITED);
 }
@@ -72,19 +102,26 @@ const RESOURCES = {
 
 /** Expands the spec to one ACL per operation. */
 function wantedRules(user: WalrusUser): readonly AccessRule[] {
-  const principal = userNameOf(user);
-  return (user.spec.rules ?? []).flatMap(({ resource, name = ANY, operations, effect, host }) => {
-    const isPrefix = name !== ANY && name.endsWith(ANY);
-    return operations.map((operation) => ({
-      principal,
-      resource: RESOURCES[resource],
-      pattern: isPrefix ? ('prefix' as const) : ('literal' as const),
-      name: isPrefix ? name.slice(0, -ANY.length) : name,
-      operation,
-      effect: effect === 'Deny' ? ('deny' as const) : ('allow' as const),
-      ...(host !== undefined && { host }),
-    }));
-  });
+  return (user.spec.rules ?? []).flatMap((rule) =>
+    rule.operations.map((operation) => aclOf(user, rule, operation)),
+  );
+}
+
+export function aclOf(
+  user: WalrusUser,
+  { resource, name = ANY, effect, host }: DeclaredRule,
+  operation: AccessRule['operation'],
+): AccessRule {
+  const isPrefix = name !== ANY && name.endsWith(ANY);
+  return {
+    principal: userNameOf(user),
+    resource: RESOURCES[resource],
+    pattern: isPrefix ? 'prefix' : 'literal',
+    name: isPrefix ? name.slice(0, -ANY.length) : name,
+    operation,
+    effect: effect === 'Deny' ? 'deny' : 'allow',
+    ...(host !== undefined && { host }),
+  };
 }
 
 /** `allow Write topic orders-*`. Different rules have different texts. */

@@ -1,0 +1,58 @@
+/** Ends the access of users whose objects or grants are gone. It comes before all other work. */
+import type { Logger } from '../../base/system/log.ts';
+import type { WalrusCluster } from '../api/walrusCluster.ts';
+import { assertHeld } from '../kube/lease.ts';
+import type { Term } from '../kube/lease.ts';
+import type { UserClient } from '../observe/userClient.ts';
+import type { Admission } from '../plan/grants/teamUsers.ts';
+import { foundOf } from '../plan/security/users.ts';
+import type { KnownUsers } from '../plan/security/users.ts';
+
+interface Removal {
+  readonly cluster: WalrusCluster;
+  readonly admin: UserClient['admin'];
+  readonly known: KnownUsers;
+  readonly term: Term;
+  readonly logger: Logger;
+}
+
+/** @returns what the cluster still has. */
+export async function revoke(removal: Removal, admission: Admission): Promise<KnownUsers> {
+  const { admin, term } = removal;
+  let { known } = removal;
+  for (const [name, { keepsPassword }] of admission.revoked)
+    known = await deleteUser({ ...removal, known }, name, keepsPassword);
+  // One request takes only so many ACLs.
+  for (const remove of Map.groupBy(admission.excessRules, (rule) => rule.principal).values()) {
+    assertHeld(term);
+    await admin.alterAcls({ remove });
+  }
+  const removed = new Set(admission.excessRules);
+  return { ...known, rules: known.rules.filter((rule) => !removed.has(rule)) };
+}
+
+/**
+ * With all rules and limits: without them, a user of the same name that is created later may do
+ * nothing. The user goes first, because a rule may have denied something.
+ * @returns what the cluster still has.
+ */
+export async function deleteUser(
+  { admin, known, cluster, term, logger }: Removal,
+  name: string,
+  keepsPassword = false,
+): Promise<KnownUsers> {
+  const { rules, limits } = foundOf(known, name);
+  const none = Object.fromEntries(Object.keys(limits).map((limit) => [limit, null]));
+  const names = new Set(known.names);
+  assertHeld(term);
+  if (!keepsPassword && names.delete(name)) await admin.deleteUser(name);
+  if (rules.length > 0) await admin.alterAcls({ remove: rules });
+  if (Object.keys(none).length > 0) await admin.alterUserQuotas(name, none);
+  const of = `${cluster.metadata.namespace}/${cluster.metadata.name}`;
+  logger.log('info', 'deleted a user with its WalrusUser or grant', { cluster: of, user: name });
+  return {
+    names,
+    rules: known.rules.filter(({ principal }) => principal !== name),
+    limits: known.limits.filter(({ user }) => user !== name),
+  };
+}

@@ -1,0 +1,194 @@
+/** Decides which WalrusUsers of teams are followed, how far, and whose access ends. Pure. */
+import type { AccessRule } from '../../../base/access/access.ts';
+import { USER_LIMIT_NAMES } from '../../../base/access/userLimits.ts';
+import { isOfTeam } from '../../api/declared.ts';
+import { UNLIMITED } from '../../api/topicSettings.ts';
+import type { WalrusCluster } from '../../api/walrusCluster.ts';
+import { authenticationOf, userNameOf } from '../../api/walrusUser.ts';
+import type { WalrusUser } from '../../api/walrusUser.ts';
+import { aclOf, limitOf } from '../security/users.ts';
+import type { KnownUsers } from '../security/users.ts';
+import {
+  covers,
+  grantOf,
+  madeByOthers,
+  oldestFirst,
+  outsidePrefixes,
+  ruleProblem,
+} from './grants.ts';
+import type { Denials, Grant } from './grants.ts';
+
+/** No such name can be that of a token, a group or a certificate's subject. */
+const PLAIN_NAME = /^[A-Za-z0-9._-]+$/;
+/** Of one user, so that a team cannot use up the cluster's ACLs. */
+const ACLS_MAX = 100;
+
+export interface UserOwner {
+  readonly namespace: string;
+  /** Of its WalrusUser. A new object of the same name is about a new user. */
+  readonly uid: string;
+  /** It was adopted with a password that only it knows, so it loses only its ACLs and quotas. */
+  readonly keepsPassword: boolean;
+}
+
+export interface TeamFacts {
+  readonly cluster: WalrusCluster;
+  readonly known: KnownUsers;
+  /** By the user's name. */
+  readonly owners: ReadonlyMap<string, UserOwner>;
+  /** Whether the WalrusUsers of a namespace could be read. */
+  readonly isSeen: (namespace: string) => boolean;
+}
+
+export interface Admission {
+  readonly denials: Denials;
+  readonly owners: ReadonlyMap<string, UserOwner>;
+  /** Those whose object or grant is gone. */
+  readonly revoked: ReadonlyMap<string, UserOwner>;
+  /** What the other users have beyond their grants. */
+  readonly excessRules: readonly AccessRule[];
+}
+
+export function admitUsers(facts: TeamFacts, users: readonly WalrusUser[]): Admission {
+  const denials = new Map<string, string>();
+  const reserved = new Set(users.filter((each) => !isOfTeam(each)).map(userNameOf));
+  const owners = unseenOwners(facts, reserved);
+  const ofTeams = oldestFirst(users.filter(isOfTeam));
+  const isHolder = (user: WalrusUser): boolean =>
+    facts.owners.get(userNameOf(user))?.uid === user.metadata.uid;
+  for (const user of [...ofTeams.filter(isHolder), ...ofTeams.filter((each) => !isHolder(each))]) {
+    const grant = grantOf(facts.cluster, user.metadata.namespace);
+    const problem =
+      typeof grant === 'string'
+        ? grant
+        : (identityProblem(grant, user) ??
+          reservation(facts.cluster, reserved, userNameOf(user)) ??
+          (isHolder(user) ? null : newcomerProblem(facts, user, { grant, admitted: owners })));
+    if (problem === null) owners.set(userNameOf(user), ownerOf(facts, user));
+    else denials.set(user.metadata.uid, problem);
+  }
+  const revoked = new Map(
+    [...facts.owners].filter(([name, { uid }]) => owners.get(name)?.uid !== uid),
+  );
+  const excessRules = facts.known.rules.filter((rule) => {
+    const owner = revoked.has(rule.principal) ? undefined : owners.get(rule.principal);
+    if (owner === undefined) return false;
+    const grant = grantOf(facts.cluster, owner.namespace);
+    return typeof grant === 'string' || ruleProblem(grant, rule) !== null;
+  });
+  return { denials, owners, revoked, excessRules };
+}
+
+/** Objects that cannot be read are not gone. */
+function unseenOwners(facts: TeamFacts, reserved: ReadonlySet<string>): Map<string, UserOwner> {
+  const { cluster, owners, isSeen } = facts;
+  const isKept = ([name, { namespace }]: [string, UserOwner]): boolean =>
+    !isSeen(namespace) &&
+    typeof grantOf(cluster, namespace) !== 'string' &&
+    reservation(cluster, reserved, name) === null;
+  return new Map([...owners].filter(isKept));
+}
+
+function identityProblem(grant: Grant, user: WalrusUser): string | null {
+  const { serviceAccount, userName = user.metadata.name } = user.spec;
+  if (serviceAccount !== undefined) {
+    const { namespace = grant.namespace } = serviceAccount;
+    return namespace === grant.namespace ? null : 'The ServiceAccount must be in this namespace';
+  }
+  const authentication = authenticationOf(user);
+  if (authentication === 'Token' || authentication === 'External')
+    return `Only a WalrusUser beside the WalrusCluster can have the authentication ${authentication}`;
+  if (!PLAIN_NAME.test(userName)) return 'userName may only have letters, digits and . _ -';
+  if (authentication === 'Certificate' || covers(grant, userName)) return null;
+  return outsidePrefixes(grant, `The user ${userName}`);
+}
+
+function reservation(
+  { spec }: WalrusCluster,
+  reserved: ReadonlySet<string>,
+  name: string,
+): string | null {
+  if (spec.security?.superUsers?.includes(name) === true) return `${name} is a super user`;
+  return reserved.has(name)
+    ? `A WalrusUser beside the WalrusCluster declares the user ${name}`
+    : null;
+}
+
+function newcomerProblem(
+  { known, owners }: TeamFacts,
+  user: WalrusUser,
+  { grant, admitted }: { readonly grant: Grant; readonly admitted: TeamFacts['owners'] },
+): string | null {
+  const name = userNameOf(user);
+  if (admitted.has(name))
+    return `Another WalrusUser declares the user ${name}. Delete one of the two`;
+  const exists =
+    known.names.has(name) ||
+    known.rules.some(({ principal }) => principal === name) ||
+    known.limits.some((each) => each.user === name && Object.keys(each.quotas).length > 0);
+  if (exists && owners.get(name)?.namespace !== grant.namespace && !grant.adoptExisting)
+    return madeByOthers(`user ${name}`);
+  const { length } = [...admitted.values()].filter((each) => each.namespace === grant.namespace);
+  if (length < grant.maxUsers) return null;
+  return `The namespace has ${length} users, and its grant's maxUsers is ${grant.maxUsers}`;
+}
+
+function ownerOf({ known, owners }: TeamFacts, user: WalrusUser): UserOwner {
+  const name = userNameOf(user);
+  const { namespace, uid } = user.metadata;
+  const isAdopted = known.names.has(name) && (owners.get(name)?.keepsPassword ?? true);
+  return { namespace, uid, keepsPassword: isAdopted && user.spec.password === undefined };
+}
+
+/** One wrong line must not lock an application out. @returns the granted part, and what is not. */
+export function withinGrant(
+  cluster: WalrusCluster,
+  user: WalrusUser,
+): { readonly user: WalrusUser; readonly problems: readonly string[] } {
+  if (!isOfTeam(user)) return { user, problems: [] };
+  const grant = grantOf(cluster, user.metadata.namespace);
+  if (typeof grant === 'string')
+    return { user: { ...user, spec: { ...user.spec, rules: [] } }, problems: [grant] };
+  const problems = new Set<string>();
+  let count = 0;
+  // Beyond the limit, a user loses rights before it loses restrictions.
+  const { Deny = [], Allow = [] } = Object.groupBy(user.spec.rules ?? [], ({ effect }) => effect);
+  const rules = [...Deny, ...Allow].map((rule) => {
+    const operations = rule.operations.filter((operation) => {
+      count += 1;
+      const problem =
+        count > ACLS_MAX
+          ? `a user has at most ${ACLS_MAX} ACLs, so use prefixes`
+          : ruleProblem(grant, aclOf(user, rule, operation));
+      if (problem !== null) problems.add(problem);
+      return problem === null;
+    });
+    return { ...rule, operations };
+  });
+  const limits = grantedLimits(grant, user, problems);
+  if (user.spec.deletionPolicy === 'Retain')
+    problems.add("deletionPolicy must be Delete, as a team's user always goes with its object");
+  return { user: { ...user, spec: { ...user.spec, rules, limits } }, problems: [...problems] };
+}
+
+function grantedLimits(
+  { userLimits = {} }: Grant,
+  { spec }: WalrusUser,
+  problems: Set<string>,
+): NonNullable<Grant['userLimits']> {
+  const limits = { ...userLimits };
+  for (const name of USER_LIMIT_NAMES) {
+    const wanted = spec.limits?.[name];
+    const most = userLimits[name];
+    if (wanted === undefined) continue;
+    if (most === undefined) problems.add(`${name} is not in the grant's userLimits`);
+    else if (amountOf(wanted) > amountOf(most)) problems.add(`${name} is at most ${most}`);
+    else limits[name] = wanted;
+  }
+  return limits;
+}
+
+function amountOf(value: string | number): number {
+  const limit = limitOf(value);
+  return limit === UNLIMITED ? Infinity : limit;
+}
