@@ -7,6 +7,7 @@ import * as zlib from 'node:zlib';
 import { Registry } from 'prom-client';
 import { ClockScope } from '../base/scheduling/clockScope.ts';
 import { WalrusError, isWalrusError, messageOf } from '../base/errors.ts';
+import { resetStream } from '../base/system/network.ts';
 import type { Logger } from '../base/system/log.ts';
 import { nodeId } from '../base/units.ts';
 import { SOFTWARE_VERSION } from '../base/version.ts';
@@ -261,7 +262,7 @@ class NodeProcess implements RunningNode, AdminNode {
       await this.#clientPorts.open(settings, (stream, listener) => {
         if (this.#server !== null && !this.#isStopping)
           return this.#server.accept(stream, listener);
-        stream.destroy(); // not serving yet, or no longer: the client tries another node
+        resetStream(stream); // not serving yet, or no longer: the client tries another node
         return { onData: noop, onDrain: noop, onClose: noop };
       });
       addProcessMetrics(this.#registry);

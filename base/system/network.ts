@@ -78,6 +78,12 @@ export interface ByteStream {
   reset?(): void;
 }
 
+/** Closes at once, with a reset if the stream has one. */
+export function resetStream(stream: Pick<ByteStream, 'destroy' | 'reset'>): void {
+  if (stream.reset === undefined) stream.destroy();
+  else stream.reset();
+}
+
 export interface Listener {
   /** The port that it listens on (the one chosen by the system when 0 was asked for). */
   readonly port: number;

@@ -13,6 +13,7 @@ import { applicationsOf } from './acceptance/applications.ts';
 import { runAcceptance } from './acceptance/run.ts';
 import { runAccess } from './access/run.ts';
 import { ClientProcess } from './clientProcess.ts';
+import { SENDERS, runCloses } from './closes.ts';
 import { ACL_MATRIX } from './differential/aclMatrix.ts';
 import { BROKER_DOWN } from './differential/brokerDown.ts';
 import { CLIENT_SCENARIOS } from './differential/clientScenarios.ts';
@@ -68,6 +69,7 @@ Suites, by default all:
   acceptance          default clients through rollovers and a rolling restart
   tools               Kafka's cluster tools work, or print why they do not apply; OAUTHBEARER
   failover            clients in groups while nodes are killed
+  closes              eight producers are sent away at each step of connecting and logging in
   queues              jobs, of which 1 % fail, while workers and nodes are killed
   shapes              ten clients read compacted logs, a large aborted transaction and holes
   mirror              a migration from Kafka while a worker, a node and the broker are killed
@@ -135,6 +137,7 @@ const SUITES: Readonly<Record<string, Suite>> = {
     await withSelected([{ name: 'tools' }], () => runStockTools(run));
   },
   failover: (run) => withSelected(clientsOf(run.installed), (all) => runFailover(run, all)),
+  closes: (run) => withSelected(SENDERS, (all) => runCloses(run, all)),
   queues: (run) =>
     withSelected(workerKindsOf(run.installed), (all) => runQueues(run, all, extent.jobs)),
   shapes: (run) => withSelected(READERS, (all) => runShapes(run, all)),

@@ -184,10 +184,12 @@ testInFull(
 );
 
 test(
-  'while it looks for a cluster to join',
+  'while it looks for a cluster to join, and resets clients',
   async () => {
     const node = await startNode('--join', '127.0.0.1:1');
     await waitFor('it asks', START_MS_MAX, () => node.readLog().includes('does not respond yet'));
+    const client = net.connect(node.ports.client, '127.0.0.1').resume();
+    await expect(once(client, 'end')).rejects.toMatchObject({ code: 'ECONNRESET' });
     await expectStop(node);
   },
   TEST_MS_MAX,

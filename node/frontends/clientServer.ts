@@ -97,7 +97,7 @@ export class ClientServer {
     return {
       finish: () => all().forEach((connection) => connection.finish()),
       abort: () => {
-        for (const connection of all()) connection.destroy();
+        for (const connection of all()) connection.abort();
         this.#backend.releaseKafkaBatches();
       },
     };
@@ -136,7 +136,7 @@ export class ClientServer {
     const [oldest] = this.#silent;
     if (oldest === undefined) return refusal;
     this.#forget(oldest);
-    oldest.destroy();
+    oldest.abort();
     return null;
   }
 

@@ -2,6 +2,7 @@
  * What all protocols do with a connection: they stop reading from it while it has too many
  * requests pending or reads its replies too slowly, and end it once everything has been sent.
  */
+import { resetStream } from '../../base/system/network.ts';
 import type { ByteStream } from '../../base/system/network.ts';
 import type { ConnectionQuota } from '../security/quotas/connectionQuota.ts';
 import type { FrameDecoder } from '../../protocol/frame.ts';
@@ -28,6 +29,7 @@ export class ClientStream {
   #isPaused = false;
   #resumedMs = -Infinity;
   #isOpen = true;
+  #mayEndInOrder = false;
 
   constructor(
     node: NodeMemory,
@@ -168,11 +170,26 @@ export class ClientStream {
     else this.#stream.resume();
   }
 
-  /** Sends what is written, then closes. */
+  /**
+   * Until this is called, `end` resets the connection. franz-go takes an orderly end before its
+   * first ordinary response for a wrong TLS or SASL setting, and fails its records. So call it once
+   * the client has such a response, or if a retry would not help it.
+   */
+  allowOrderlyEnd(): void {
+    this.#mayEndInOrder = true;
+  }
+
+  /** Sends what is written, then closes; but see `allowOrderlyEnd`. */
   end(): void {
     if (!this.#isOpen) return;
     this.#isOpen = false;
-    this.responses.end();
+    if (this.#mayEndInOrder) this.responses.end();
+    else this.reset();
+  }
+
+  /** Closes at once, in a way that clients retry. */
+  reset(): void {
+    resetStream(this.#stream);
   }
 
   /** The stream has ended. */

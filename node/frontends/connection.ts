@@ -66,6 +66,10 @@ export type Session = StreamHandlers & {
   readonly isIdle: boolean;
   /** Accepts nothing more, and ends once pending requests are answered. */
   finish(): void;
+  /** Whether it still reads the requests of a login after `finish`. */
+  readonly isInHandshake?: boolean;
+  /** For a session that cannot always be reset: ends without answering pending requests. */
+  abort?(): void;
   /** The client has to wait, for a quota or for memory. Tells it, if the protocol can. */
   onThrottled?(): void;
   /** For a session that outlives its stream: calls back once it has served all its requests. */
@@ -82,8 +86,6 @@ export class Connection implements StreamHandlers {
   readonly #hasCertificateName: boolean;
   readonly #firstBytesTimer: Timer;
   #loginTimer: Timer | null = null;
-  /** Closes at once. Before it is served, with a reset, which all clients retry. */
-  readonly destroy: () => void;
   #first = new Uint8Array(0);
   #session: Session | null = null;
   #dialect: Dialect | null = null;
@@ -115,11 +117,7 @@ export class Connection implements StreamHandlers {
     else if (this.#hasCertificateName && options.refusal === null) authenticator.byCertificate();
     authenticator.session.onExpiry(() => this.finish());
     const withinMs = options.refusal === null ? SILENT_MS_MAX : REJECTED_FIRST_BYTES_MS;
-    this.destroy = () => {
-      if (this.#session === null && stream.reset !== undefined) stream.reset();
-      else stream.destroy();
-    };
-    this.#firstBytesTimer = services.context.clock.setTimer(withinMs, this.destroy);
+    this.#firstBytesTimer = services.context.clock.setTimer(withinMs, () => this.abort());
   }
 
   /** null until it is known. */
@@ -143,6 +141,12 @@ export class Connection implements StreamHandlers {
     else this.#stream.requests.whenDelivered(() => this.#session?.finish());
   }
 
+  /** Closes without answering pending requests. */
+  abort(): void {
+    if (this.#session?.abort === undefined) this.#stream.reset();
+    else this.#session.abort();
+  }
+
   /** Closes once everything written has been sent. */
   end(): void {
     this.#stream.end();
@@ -158,9 +162,9 @@ export class Connection implements StreamHandlers {
     const expiry = this.#principal.expiry();
     if (expiry !== null) {
       // With replies pending, the client would take the reason for one of them.
-      if (session.isIdle) this.#rejectService(this.#dialect, expiry);
+      if (session.isIdle && this.#dialect !== 'KAFKA') this.#rejectService(this.#dialect, expiry);
       session.finish();
-      return;
+      if (session.isInHandshake !== true) return;
     }
     // A Kafka session counts only the bytes of Produce requests.
     if (this.#dialect !== 'KAFKA') this.#stream.received(chunk.length);
@@ -182,6 +186,7 @@ export class Connection implements StreamHandlers {
 
   onEnd(): void {
     this.#clients.closed(this.#principal); // a long poll may keep the connection open
+    this.#stream.allowOrderlyEnd();
     if (this.#session === null) this.#stream.end();
     else this.#stream.requests.whenDelivered(() => this.#session?.onEnd?.());
   }
@@ -220,8 +225,8 @@ export class Connection implements StreamHandlers {
     this.#dialect = dialect;
     this.#firstBytesTimer.cancel();
     this.#options.onIdentified(this);
+    if (dialect !== 'KAFKA') this.#stream.allowOrderlyEnd();
     if (refusal === null || (isAdmin && this.#enterAsAdmin())) this.#begin(dialect, bytes);
-    else if (dialect === 'KAFKA' && refusal.code === 'OVERLOADED') this.destroy();
     else this.#rejectService(dialect, refusal);
   }
 
@@ -235,7 +240,7 @@ export class Connection implements StreamHandlers {
     const { authenticator } = this.#principal;
     if (!authenticator.isOwed) return;
     this.#loginTimer = this.#services.context.clock.setTimer(LOGIN_MS_MAX, () => {
-      if (authenticator.isOwed) this.destroy();
+      if (authenticator.isOwed) this.#stream.reset();
     });
   }
 
@@ -280,6 +285,7 @@ export class Connection implements StreamHandlers {
       metrics.failed('binary', refusal.code);
       this.#writeAndEnd(...encodeFailure(NO_CORRELATION_ID, refusal));
     } else {
+      if (refusal.code !== 'OVERLOADED') this.#stream.allowOrderlyEnd();
       this.#writeAndEnd();
     }
   }

@@ -8,7 +8,9 @@ import type net from 'node:net';
 export function resetSocket(socket: net.Socket): void {
   // Node.js resets only TCP sockets, and has no public way to the one below a TLS socket.
   const tcp = 'encrypted' in socket ? (socket as { _parent?: net.Socket })._parent : socket;
-  if (tcp?.destroyed === false && !socket.destroyed && !socket.writableEnded)
+  // An orderly end that has begun stays one. It begins once the system has taken all bytes.
+  const hasEnded = socket.writableEnded && socket.writableLength === 0;
+  if (tcp?.destroyed === false && !socket.destroyed && !hasEnded)
     tcp.on('error', () => undefined).resetAndDestroy();
   socket.destroy();
 }

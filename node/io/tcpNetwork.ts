@@ -187,7 +187,7 @@ export class TcpNetwork implements Network {
       for (const stream of this.#streams) stream.onceClosed(check);
       check();
     });
-    for (const stream of this.#streams) stream.destroy();
+    for (const stream of this.#streams) stream.reset();
   }
 
   #keep(stream: TcpStream): void {

@@ -272,7 +272,7 @@ export class TcpStream implements ByteStream {
   #linger(): void {
     const before = this.pendingBytes > 0 ? this.sendProgress() : null;
     this.#timer = setTimeout(() => {
-      if (before === null || before === this.sendProgress()) this.#open().destroy();
+      if (before === null || before === this.sendProgress()) this.reset();
       else this.#linger();
     }, LINGER_MS);
   }

@@ -5,6 +5,7 @@ export const KAFKA_SUITES = [
   'acceptance',
   'tools',
   'failover',
+  'closes',
   'queues',
   'shapes',
   'mirror',

@@ -111,6 +111,7 @@ export const VERIFY: readonly VerifiedSuite[] = [
     row('kafka/acceptance', 6, 'npm run e2e:kafka -- acceptance'),
     row('kafka/tools', 3, 'npm run e2e:kafka -- tools'),
     row('kafka/failover', 4, 'npm run e2e:kafka -- failover'),
+    row('kafka/closes', 4, 'npm run e2e:kafka -- closes', { needs: 'go' }),
     row('kafka/queues', 6, 'npm run e2e:kafka -- queues'),
     row('kafka/shapes', 4, 'npm run e2e:kafka -- shapes', { needs: 'go' }),
     row('kafka/mirror', 4, 'npm run e2e:kafka -- mirror', { needs: 'go' }),

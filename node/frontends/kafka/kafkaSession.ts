@@ -9,6 +9,7 @@
  */
 import { type WalrusError, isWalrusError } from '../../../base/errors.ts';
 import { TURN_COST_MAX } from '../../../base/scheduling/workTurns.ts';
+import type { Timer } from '../../../base/system/clock.ts';
 import type { StreamHandlers } from '../../../base/system/network.ts';
 import { FrameDecoder } from '../../../protocol/frame.ts';
 import { encodeResponse } from '../../../protocol/kafka/frames.ts';
@@ -19,6 +20,7 @@ import type { ClientStream } from '../clientStream.ts';
 import { type Reservation, ResponseBudget } from '../../log/read/responseBudget.ts';
 import type { KafkaSessionState } from './call.ts';
 import { FetchSessionSlot } from './fetchSessionSlot.ts';
+import { HANDSHAKE_GRACE_MS, Handshake } from './handshake.ts';
 import { RackRedirects } from './rackRedirects.ts';
 import { DEFERRED_FETCH, RequestMeter, isConsuming, DEFERRED_SHARE_FETCH } from './metering.ts';
 import { BARE_TOKEN, encodeBareToken, receive, receiveBareToken } from './requests.ts';
@@ -37,6 +39,7 @@ const NOTHING = new Uint8Array(0);
 /** A request from its arrival until its response is written. */
 interface Entry {
   readonly sizeBytes: number;
+  readonly isOfHandshake: boolean;
   readonly readMs: number;
   /** How long it waited to be read. */
   readonly unreadMs: number;
@@ -46,6 +49,8 @@ interface Entry {
   received: ReceivedRequest | null;
   /** null: no response yet. */
   response: readonly Uint8Array[] | null;
+  /** With this response, the client knows how its handshake went. */
+  confirmsHandshake: boolean;
   /** What the response holds until the operating system has taken it. */
   reservation: Reservation | null;
   /** It has been begun, or dropped. */
@@ -68,11 +73,11 @@ export class KafkaSession implements StreamHandlers {
   #isAlone = false;
   #inFlightBytes = 0;
   readonly #meter = new RequestMeter();
-  /** After SaslHandshake 0, the SASL exchange has no Kafka headers. */
-  #hasBareTokens = false;
+  readonly #handshake: Handshake;
+  #graceTimer: Timer | null = null;
   /** Nothing more is read. */
   #isEnding = false;
-  /** The node is stopping, so requests no longer wait for quotas. */
+  /** The client is being sent away, so requests no longer wait for quotas. */
   #isStopping = false;
   #onServed: (() => void) | null = null;
 
@@ -80,7 +85,8 @@ export class KafkaSession implements StreamHandlers {
     this.#services = services;
     this.#stream = stream;
     this.#principal = principal;
-    const { limits, buffers } = services.context;
+    const { limits, buffers, clock } = services.context;
+    this.#handshake = new Handshake(clock, principal.authenticator);
     this.#state = {
       mechanism: null,
       fetches: new FetchSessionSlot(services),
@@ -116,13 +122,28 @@ export class KafkaSession implements StreamHandlers {
   }
 
   get isIdle(): boolean {
-    return this.#servedCount === 0;
+    return this.#servedCount === 0 && (this.#graceTimer === null || this.#isEnding);
   }
 
-  /** The node is stopping. Long polls return the records that are available. */
+  get isInHandshake(): boolean {
+    return !this.#isEnding && this.#handshake.isInProgress;
+  }
+
+  /** Closes at once, unless nothing but a handshake is in progress. */
+  abort(): void {
+    if (this.isInHandshake && this.#entries.every((each) => each.isOfHandshake)) this.finish();
+    else this.#stream.reset();
+  }
+
+  /** Sends the client away, after its handshake. Long polls return the available records. */
   finish(): void {
     this.#isStopping = true;
-    this.#stopReading();
+    if (this.isInHandshake) {
+      this.#graceTimer ??= this.#services.context.clock.setTimer(HANDSHAKE_GRACE_MS, () => {
+        this.#stopReading();
+        this.#endIfDone();
+      });
+    }
     this.#budget.endWaits();
     this.#advance();
   }
@@ -166,11 +187,13 @@ export class KafkaSession implements StreamHandlers {
 
   #stopReading(): void {
     this.#isEnding = true;
+    this.#graceTimer?.cancel();
     this.#ended.resolve(undefined);
     this.#decoder.stop();
   }
 
   #advance(): void {
+    if (this.#isStopping && !this.isInHandshake) this.#stopReading();
     this.#beginNext();
     this.#balance();
     this.#endIfDone();
@@ -221,19 +244,28 @@ export class KafkaSession implements StreamHandlers {
       peer: this.#stream.remoteAddress,
       reason: error.message,
     });
+    if (!error.retriable) this.#stream.allowOrderlyEnd();
     this.#stopReading();
     this.#endIfDone();
   }
 
   #onFrame(frame: Uint8Array): void {
+    const isOfHandshake = this.#handshake.noteRequest(frame);
+    if (this.#isStopping && !isOfHandshake) {
+      this.#stopReading();
+      this.#endIfDone();
+      return;
+    }
     const sizeBytes = frame.length + REQUEST_BYTES;
     const entry: Entry = {
       sizeBytes,
+      isOfHandshake,
       readMs: this.#services.context.clock.monotonicMs(),
       unreadMs: this.#stream.requests.noteArrived(frame.length),
       frame,
       received: null,
       response: null,
+      confirmsHandshake: false,
       reservation: null,
     };
     const isNext = this.#entries.length === this.#servedCount;
@@ -288,8 +320,7 @@ export class KafkaSession implements StreamHandlers {
   }
 
   #receive(frame: Uint8Array): ReceivedRequest {
-    const isToken = this.#hasBareTokens && !this.#principal.authenticator.isDone;
-    return isToken ? receiveBareToken(frame) : receive(frame);
+    return this.#handshake.expectsBareToken ? receiveBareToken(frame) : receive(frame);
   }
 
   /** @throws {WalrusError} if the client has to connect again. */
@@ -339,9 +370,7 @@ export class KafkaSession implements StreamHandlers {
             readMs: entry.readMs,
             client: { id: header.clientId, address: this.#stream.remoteAddress },
           });
-      if (served.name === 'SaslHandshake') {
-        this.#hasBareTokens = header.version === 0 && this.#state.mechanism !== null;
-      }
+      entry.confirmsHandshake = this.#handshake.noteResponse(served, header.version, response);
       if (response !== null) answer = this.#encode(served, header, response);
     } catch (error) {
       if (isWalrusError(error)) this.#reject(error);
@@ -390,6 +419,7 @@ export class KafkaSession implements StreamHandlers {
       this.#entries.shift();
       this.#servedCount -= 1;
       this.#add(-first.sizeBytes);
+      if (first.confirmsHandshake) this.#stream.allowOrderlyEnd();
       const { reservation } = first;
       for (const [index, part] of response.entries()) {
         if (index < response.length - 1) this.#stream.writeUncounted(part);

@@ -3,6 +3,7 @@
  * rest waits in the socket: first for the write window, then for memory of the announced size. If
  * slow clients hold that, the rest gathers in the spill file, and takes memory once it is complete.
  */
+import { resetStream } from '../../../base/system/network.ts';
 import { assertDefined } from '../../../base/assert.ts';
 import {
   OWN_BYTES_MAX,
@@ -239,7 +240,7 @@ export class IncomingRequests implements Sender, Transfer {
 
   /** The disk has lost a part of the request. The client sends it again on a new connection. */
   #abandon(): void {
-    this.owner.stream.destroy();
+    resetStream(this.owner.stream);
     this.#finish();
   }
 

@@ -12,6 +12,7 @@ import {
   REVIEW_MS,
   type TransferPace,
 } from '../../../base/scheduling/transferPace.ts';
+import { resetStream } from '../../../base/system/network.ts';
 import type { ByteStream } from '../../../base/system/network.ts';
 import type { FrontendContext } from '../../start/serverContext.ts';
 import { AdmissionQueue } from './admissionQueue.ts';
@@ -175,6 +176,6 @@ export class NodeMemory {
         idleMs: pace.idleMs,
         heldBytes,
       });
-    owner.stream.destroy();
+    resetStream(owner.stream);
   }
 }

@@ -1,4 +1,5 @@
 /** Responses that leave by way of the spill file, and those behind them on their connection. */
+import { resetStream } from '../../../base/system/network.ts';
 import { OWN_BYTES_MAX } from '../../../base/scheduling/transferMemory.ts';
 import type { ByteStream } from '../../../base/system/network.ts';
 import type { SpillFile, SpilledMessage } from './spillFile.ts';
@@ -19,7 +20,7 @@ interface Entry {
   readonly stored: Promise<void>;
 }
 
-type Output = Pick<ByteStream, 'write' | 'end' | 'destroy'>;
+type Output = Pick<ByteStream, 'write' | 'end' | 'destroy' | 'reset'>;
 
 export class SpilledResponses {
   /** What the operating system has yet to take, and how much of that is not spilled. */
@@ -106,7 +107,7 @@ export class SpilledResponses {
     while (message !== null && message.unreadBytes > 0) {
       const piece = await message.read();
       if (piece === null) {
-        this.#stream.destroy();
+        resetStream(this.#stream);
         return;
       }
       await this.#write([piece], piece.length);

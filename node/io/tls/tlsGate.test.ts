@@ -131,6 +131,27 @@ describe('TlsGate', () => {
     await expect(once(socket, 'end')).rejects.toMatchObject({ code: 'ECONNRESET' });
   });
 
+  test('a gate that closes resets the connections that have not passed', async () => {
+    const { port, gate } = await serve();
+    const waiting = connectPlain(port).resume();
+    await ask(connectPlain(port)); // accepted after the first
+    gate.close();
+    await expect(once(waiting, 'end')).rejects.toMatchObject({ code: 'ECONNRESET' });
+  });
+
+  test.each([connectTls, connectPlain])('a reset cuts an unsent end short: %p', async (connect) => {
+    const { port, streams } = await serve();
+    const socket = connect(port);
+    socket.write(HELLO);
+    await once(socket, 'readable');
+    streams[0]!.write(new Uint8Array(4 * ECHO_BYTES));
+    streams[0]!.end();
+    streams[0]!.reset!();
+    // Node.js may report a reset behind unread bytes only to a writer.
+    socket.write(HELLO);
+    expect(await once(socket, 'error')).toMatchObject([{ code: 'ECONNRESET' }]);
+  });
+
   test('lets a crowd pass in turns while memory is short', async () => {
     const { port } = await serve({ isMemoryShort: () => true });
     const replies = await Promise.all(Array.from({ length: 140 }, () => ask(connectTls(port))));

@@ -176,7 +176,7 @@ export class TlsGate {
 
   /** Ends the connections that are on their way. */
   close(): void {
-    for (const { socket } of this.#waiting.values()) socket.destroy();
+    for (const { socket } of this.#waiting.values()) resetSocket(socket);
   }
 
   #leave(key: string): Waiting | undefined {
