@@ -413,8 +413,10 @@ export class WalrusNode {
       },
     });
     const starvation = this.#starvation;
+    const bounds = new ReachedBounds(clock, rpc);
     const health = new Health({
       ...world,
+      bounds,
       self,
       storage,
       raft,
@@ -442,7 +444,6 @@ export class WalrusNode {
       clusterId: this.#peerId,
       leaderAddress: metadata.leaderAddress ?? '',
     }));
-    const bounds = new ReachedBounds(clock, rpc);
     const drain = new Drain({
       clock,
       logger,

@@ -32,7 +32,6 @@ import {
 import type { RpcRequestHeader } from '../../protocol/peer/rpc.ts';
 import { REQUEST_GRACE } from '../../protocol/peer/starvation.ts';
 import type { Bundler } from './bundler.ts';
-import { FAR_MS } from './health/linkWatch.ts';
 import type { CallOptions, Handler, PeerRpc } from './types.ts';
 
 /** How many requests of this node may wait for their answers. */
@@ -78,7 +77,6 @@ export interface OtherMessages {
 }
 
 export class TransportPeerRpc implements PeerRpc {
-  lateHeartbeatCount = 0;
   readonly #options: PeerRpcOptions;
   readonly #outstanding = new OpenRequests<Outstanding>();
   readonly #served = new Map<number, Served>();
@@ -114,6 +112,10 @@ export class TransportPeerRpc implements PeerRpc {
     this.#served.set(api.apiKey, { api, handler: handler as Handler<unknown, unknown> });
   }
 
+  serves({ apiKey }: { readonly apiKey: number }): boolean {
+    return this.#served.has(apiKey);
+  }
+
   async call<Request, Response>(
     address: string,
     api: Api<Request, Response>,
@@ -138,14 +140,7 @@ export class TransportPeerRpc implements PeerRpc {
     });
     const parts = encodeRpcRequest(api, correlationId, request);
     if (!this.#send(address, api, parts)) this.#dropped(correlationId, address);
-    if (api.apiKey !== HEARTBEAT.apiKey) return (await answer) as Response;
-    const sentMs = this.#options.clock.monotonicMs();
-    try {
-      return (await answer) as Response;
-    } finally {
-      const isLate = this.#options.clock.monotonicMs() - sentMs >= FAR_MS;
-      this.lateHeartbeatCount = isLate ? this.lateHeartbeatCount + 1 : 0;
-    }
+    return (await answer) as Response;
   }
 
   /**

@@ -9,6 +9,7 @@ import { isWalrusError } from '../../base/errors.ts';
 import type { Logger } from '../../base/system/log.ts';
 import type { PeerTransport } from '../../base/system/network.ts';
 import { REQUEST_GRACE } from '../../protocol/peer/starvation.ts';
+import { WINDOW_MS } from './health/lostTime.ts';
 import type { PeerRpc } from './types.ts';
 
 /** Out of step with the 100 ms period of Linux's CPU quotas. */
@@ -24,6 +25,8 @@ const GRACE_FACTOR = 8;
 export const GRACE_MS_MAX = 5000;
 /** How long a request for grace holds. */
 const REQUEST_MS_MAX = 2 * GRACE_MS_MAX;
+/** How much longer it shows that its sender was starved: as long as lost time counts in all. */
+const REMEMBERED_MS = WINDOW_MS - REQUEST_MS_MAX;
 const WARNING_INTERVAL_MS = 600_000;
 
 export interface StarvationOptions {
@@ -55,10 +58,17 @@ export class Starvation {
   get graceMs(): number {
     let mostMs = 0;
     for (const [nodeId, { graceMs, untilMs }] of this.#requests) {
-      if (this.#options.clock.monotonicMs() >= untilMs) this.#requests.delete(nodeId);
-      else mostMs = Math.max(mostMs, graceMs);
+      const nowMs = this.#options.clock.monotonicMs();
+      if (nowMs >= untilMs + REMEMBERED_MS) this.#requests.delete(nodeId);
+      else if (nowMs < untilMs) mostMs = Math.max(mostMs, graceMs);
     }
     return mostMs;
+  }
+
+  /** The grace that one node has lately requested: a measure of its shortage of CPU. */
+  requestedMs(nodeId: number): number {
+    const { graceMs = 0, untilMs = 0 } = this.#requests.get(nodeId) ?? {};
+    return this.#options.clock.monotonicMs() < untilMs + REMEMBERED_MS ? graceMs : 0;
   }
 
   /** The grace of one node. A port that refuses connections has no process, not even a slow one. */

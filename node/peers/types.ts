@@ -20,8 +20,8 @@ export interface CallOptions {
  * stays in the process.
  */
 export interface PeerRpc {
-  /** How many of this node's heartbeats in a row were answered late, or not at all. */
-  readonly lateHeartbeatCount?: number;
+  /** Whether this node has a handler for the request. */
+  serves?(api: { readonly apiKey: number }): boolean;
   /**
    * Sends a request to a peer address and waits for the answer.
    * @param options - At least its timeout, in milliseconds.

@@ -53,9 +53,12 @@ function maySlow(
   message: Uint8Array,
 ): boolean {
   if ((slowKind ?? message[0]) !== message[0] || (slowTo ?? to) !== to) return false;
-  if (slowApiKey === undefined) return true;
+  return slowApiKey === undefined || isRequest(message, slowApiKey);
+}
+
+function isRequest(message: Uint8Array, apiKey: number): boolean {
   return (
-    message[0] === MESSAGE_KIND.RPC_REQUEST && decodeRpcRequestHeader(message).apiKey === slowApiKey
+    message[0] === MESSAGE_KIND.RPC_REQUEST && decodeRpcRequestHeader(message).apiKey === apiKey
   );
 }
 
@@ -64,6 +67,8 @@ export class SimNetwork {
   faults: NetworkFaults = CALM_NETWORK;
   /** By address: how much longer every message from or to it takes. */
   readonly distancesMs = new Map<string, number>();
+  /** By sender: the API whose requests are lost. */
+  readonly lostApiKeys = new Map<string, number>();
   /** `sentBytes` leaves out probes, which do not depend on the load. */
   readonly counts = { sent: 0, sentBytes: 0, lost: 0, duplicated: 0 };
   readonly #scheduler: Scheduler;
@@ -156,6 +161,8 @@ export class SimNetwork {
   }
 
   #isCut(from: string, to: string, message: Uint8Array): boolean {
+    const lostKey = this.lostApiKeys.get(from);
+    if (lostKey !== undefined && isRequest(message, lostKey)) return true;
     return this.#cut.get(`${from} ${to}`)?.every((kind) => kind !== message[0]) ?? false;
   }
 

@@ -46,8 +46,8 @@ const DEGRADED = struct({
 export type DegradedNode = ValueOf<typeof DEGRADED>;
 
 /**
- * ReportHealth: to all nodes, but only while there is something to report. Only the metadata leader
- * names degraded nodes.
+ * ReportHealth: to all nodes, and more often while there is something to report. Only the metadata
+ * leader names degraded nodes.
  */
 export const REPORT_HEALTH = apiOf({
   apiKey: INTERNAL_API_KEY_MIN + 160,

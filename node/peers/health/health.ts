@@ -4,21 +4,22 @@
  * a node that is much worse than the others. Safety depends on none of this.
  */
 import { supports } from '../../../base/cluster/features.ts';
-import type { Clock, Timer } from '../../../base/system/clock.ts';
+import type { Timer } from '../../../base/system/clock.ts';
 import { WalrusError, isWalrusError } from '../../../base/errors.ts';
-import type { Logger } from '../../../base/system/log.ts';
 import type { PeerTransport } from '../../../base/system/network.ts';
 import { untilNextMultiple } from '../../../base/scheduling/timeGrid.ts';
 import type { NodeId } from '../../../base/units.ts';
 import { REPORT_HEALTH, encodeProbe, senderHasLease } from '../../../protocol/peer/health.ts';
-import type { DegradedNode, HealthEvidence, Symptom } from '../../../protocol/peer/health.ts';
+import type { DegradedNode, HealthEvidence } from '../../../protocol/peer/health.ts';
 import type { NodeTiming } from '../../config/timing.ts';
 import type { Metadata, NodeRecord } from '../../state/types.ts';
-import type { PeerRpc } from '../types.ts';
+import type { Starvation } from '../starvation.ts';
+import { Assessor } from './assessor.ts';
+import type { AssessorOptions } from './assessor.ts';
 import { LinkWatch } from './linkWatch.ts';
 import { OwnDelays } from './ownDelays.ts';
 import { Probation } from './probation.ts';
-import { onlyBadLink, stalledLinks, symptomOf } from './verdict.ts';
+import { limitOfMost, stalledLinks } from './verdict.ts';
 import type { Link, Observations } from './verdict.ts';
 
 /** A probe is due every second sample, so three silent ones are a stall. */
@@ -27,26 +28,26 @@ const SAMPLES_PER_PROBE = 2;
 const SAMPLES_PER_FULL_PROBE = 16;
 /** The lost time that makes a node unwell, unless the session timeout is longer. */
 const LOST_MS_MIN = 2500;
-/** After so many late heartbeats in a row, a node measures its round trips. */
-const LATE_COUNT_MIN = 3;
+/** With nothing to report, a node still measures its round trips this often. */
+const SAMPLES_PER_IDLE_REPORT = 10;
+/** The metadata leader repeats its verdict five times within this many samples. */
+const UNCONFIRMED_SAMPLES_MAX = 10;
 /** How long a report counts. */
 const REPORT_MS_MAX = 1500;
 /** A link that is silent for this long gets new connections. TCP's own backoff reaches minutes. */
 const RECONNECT_MS = 3000;
-/** The links of a node that returns reconnect one by one, within this time. */
-const RETURN_MS_MAX = 6000;
 /** How long a degraded node has to hand over its work and its clients, before it is bypassed. */
 export const HANDOVER_MS_MAX = 3000;
 
-export interface HealthOptions {
-  readonly clock: Clock;
-  readonly logger: Logger;
-  readonly rpc: PeerRpc;
+export interface HealthOptions extends AssessorOptions {
   readonly transport: PeerTransport;
-  readonly self: { readonly nodeId: NodeId };
-  readonly metadata: { readonly state: Metadata; readonly isLeader: boolean };
+  readonly metadata: {
+    readonly state: Metadata;
+    readonly isLeader: boolean;
+    readonly leaderAddress: string | null;
+  };
   readonly session: { readonly isFresh: boolean; readonly aliveNodeIds: ReadonlySet<NodeId> };
-  readonly starvation: { readonly graceMs: number };
+  readonly starvation: Pick<Starvation, 'graceMs' | 'requestedMs'>;
   readonly storage: { readonly syncAgeMs: number };
   readonly raft: { readonly syncAgeMs: number };
   readonly timing: Pick<NodeTiming, 'sessionTimeoutMs' | 'leaderlessMs'>;
@@ -58,6 +59,7 @@ export class Health {
   readonly #options: HealthOptions;
   readonly #delays = new OwnDelays();
   readonly #probation = new Probation((id) => this.#bootEpochOf(id));
+  readonly #assessor: Assessor;
   /** By peer. */
   readonly #links = new Map<number, LinkWatch>();
   /** By sender, this node included. */
@@ -70,13 +72,14 @@ export class Health {
   #logged: readonly number[] = [];
   /** Since when this node has lacked a lease that others may have. */
   #leftOutMs: number | null = null;
-  /** On the metadata leader: when nobody heard a node, if that was within RETURN_MS_MAX. */
-  readonly #unheardMs = new Map<number, number>();
+  /** The samples with a lease since a metadata leader has last named degraded nodes. */
+  #unconfirmedCount = 0;
   #sampleCount = 0;
   #timer: Timer | null = null;
 
   constructor(options: HealthOptions) {
     this.#options = options;
+    this.#assessor = new Assessor(options, this.#probation);
     const { rpc, clock, metadata } = options;
     rpc.handle(REPORT_HEALTH, ({ evidence, degraded }, { nodeId }) => {
       const atMs = clock.monotonicMs();
@@ -84,8 +87,12 @@ export class Health {
       if (!this.#links.has(nodeId))
         throw new WalrusError('METADATA_UNAVAILABLE', 'This node does not watch that peer yet');
       this.#links.get(nodeId)?.noteRunning();
-      this.#reports.set(nodeId, { evidence, atMs });
-      if (degraded.length > 0 && !metadata.isLeader) this.#probation.adopt(degraded, atMs);
+      if (isEmpty(evidence)) this.#reports.delete(nodeId);
+      else this.#reports.set(nodeId, { evidence, atMs });
+      if (degraded.length > 0 && !metadata.isLeader) {
+        this.#probation.adopt(degraded, atMs);
+        this.#unconfirmedCount = 0;
+      }
       return null;
     });
   }
@@ -161,13 +168,15 @@ export class Health {
     this.#delays.add({ nowMs, lateMs: nowMs - dueMs, cpuMs: cpuMs(), syncAgeMs });
     const links = peers.flatMap((peer) => this.#sampleLink(peer, nowMs));
     const evidence = { ...this.#delays.totals(nowMs), links };
-    if (evidence.pausedMs + evidence.diskMs + links.length > 0)
-      this.#reports.set(self.nodeId, { evidence, atMs: nowMs });
+    if (isEmpty(evidence)) this.#reports.delete(self.nodeId);
+    else this.#reports.set(self.nodeId, { evidence, atMs: nowMs });
     this.#leftOutMs = this.#isLeftOut(peers) ? (this.#leftOutMs ?? nowMs) : null;
-    if (metadata.isLeader && this.#reports.size > 0) this.#assessNodes(nowMs);
-    this.#logChanges(nowMs);
-    if (this.#sampleCount % SAMPLES_PER_PROBE === 0)
-      this.#sendProbesAndReports(peers, evidence, nowMs);
+    this.#updateVerdict(nowMs);
+    // U5: a leader that has degraded itself may no longer lead at the next sample.
+    const hasNews = this.#logChanges(nowMs) && metadata.isLeader;
+    const isProbeDue = this.#sampleCount % SAMPLES_PER_PROBE === 0;
+    if (isProbeDue) this.#sendProbes(peers);
+    if (hasNews || (isProbeDue && this.#isReportDue())) this.#sendReports(peers, evidence, nowMs);
     for (const listener of this.#listeners) listener();
   }
 
@@ -179,8 +188,10 @@ export class Health {
       this.#links.delete(id);
       this.#reports.clear();
     }
+    // A node without a report counts as well, but a starved one sends and reads them late.
+    const ageMsMax = REPORT_MS_MAX + this.#options.starvation.graceMs;
     for (const [id, { atMs }] of this.#reports)
-      if (nowMs - atMs >= REPORT_MS_MAX) this.#reports.delete(id);
+      if (nowMs - atMs >= ageMsMax) this.#reports.delete(id);
   }
 
   /** @returns the evidence against the link, if there is any. */
@@ -211,30 +222,20 @@ export class Health {
     return 2 * (alike.length + 1) <= peers.length + 1;
   }
 
-  #assessNodes(nowMs: number): void {
-    const { metadata, self } = this.#options;
-    const observations = this.#observations([...metadata.state.nodes.keys()]);
-    const unwell = new Map<number, Symptom>();
-    for (const id of observations.nodeIds) {
-      const symptom = symptomOf(id, observations);
-      if (symptom !== null) unwell.set(id, symptom);
+  #updateVerdict(nowMs: number): void {
+    const { metadata, session } = this.#options;
+    if (metadata.isLeader) {
+      this.#unconfirmedCount = 0;
+      if (this.#reports.size > 0)
+        this.#assessor.assess(
+          this.#observations([...metadata.state.nodes.keys()]),
+          this.#running(),
+        );
+      return;
     }
-    // Nodes forward requests, so a link can be spared only if one of its ends leads nothing.
-    const settled = this.#observations(this.#updateSettled(observations.nodeIds, nowMs));
-    const link = unwell.size > 0 ? null : onlyBadLink(settled);
-    const end =
-      link?.find((id) => this.isDegraded(id)) ?? link?.findLast((id) => id !== self.nodeId);
-    if (end !== undefined) unwell.set(end, 'Link');
-    this.#probation.judge(unwell, observations.nodeIds.length, nowMs);
-  }
-
-  /** @returns the nodes that run, and have not just returned. */
-  #updateSettled(nodeIds: readonly number[], nowMs: number): number[] {
-    const running = this.#running();
-    for (const id of nodeIds) if (!running.includes(id)) this.#unheardMs.set(id, nowMs);
-    for (const [id, atMs] of this.#unheardMs)
-      if (nowMs - atMs >= RETURN_MS_MAX) this.#unheardMs.delete(id);
-    return running.filter((id) => !this.#unheardMs.has(id));
+    // U5: the leader answers heartbeats but names nobody, so it has never learned of the verdict.
+    this.#unconfirmedCount = session.isFresh ? this.#unconfirmedCount + 1 : 0;
+    if (this.#unconfirmedCount === UNCONFIRMED_SAMPLES_MAX) this.#probation.adopt([], nowMs);
   }
 
   #observations(nodeIds: readonly number[]): Observations {
@@ -247,44 +248,61 @@ export class Health {
     };
   }
 
-  #logChanges(nowMs: number): void {
+  /** @returns whether a node is newly degraded. */
+  #logChanges(nowMs: number): boolean {
     const { logger } = this.#options;
     const degraded = this.#probation.all(nowMs);
-    for (const { nodeId: degradedNodeId, symptom, probationMs } of degraded) {
-      if (!this.#logged.includes(degradedNodeId))
-        logger.log('warn', 'a node is degraded', { degradedNodeId, symptom, probationMs });
-    }
+    const added = degraded.filter(({ nodeId }) => !this.#logged.includes(nodeId));
+    for (const { nodeId: degradedNodeId, symptom, probationMs } of added)
+      logger.log('warn', 'a node is degraded', { degradedNodeId, symptom, probationMs });
     for (const degradedNodeId of this.#logged.filter((id) => !this.isDegraded(id)))
       logger.log('info', 'a node is no longer degraded', { degradedNodeId });
     this.#logged = degraded.map(({ nodeId }) => nodeId);
+    return added.length > 0;
   }
 
-  #sendProbesAndReports(
-    peers: readonly NodeRecord[],
-    evidence: HealthEvidence,
-    nowMs: number,
-  ): void {
-    const { transport, rpc, session, metadata, self, clock } = this.#options;
+  #sendProbes(peers: readonly NodeRecord[]): void {
+    const { transport, session } = this.#options;
     const probe = encodeProbe(session.isFresh, this.#sampleCount % SAMPLES_PER_FULL_PROBE === 0);
+    for (const { peerAddress } of peers) transport.send(peerAddress, [probe]);
+  }
+
+  #isReportDue(): boolean {
+    const { metadata, self } = this.#options;
+    return (
+      this.#sampleCount % SAMPLES_PER_IDLE_REPORT === 0 ||
+      this.#reports.has(self.nodeId) ||
+      (metadata.isLeader && this.#logged.length > 0) ||
+      [...this.#links.values()].some(({ roundTrips }) => roundTrips.isLate)
+    );
+  }
+
+  #sendReports(peers: readonly NodeRecord[], evidence: HealthEvidence, nowMs: number): void {
+    const { rpc, metadata } = this.#options;
     const degraded = metadata.isLeader ? this.#probation.all(nowMs) : [];
-    // A late heartbeat may be the fault of either end. Reports show which links are slow.
-    const isLate = !metadata.isLeader && (rpc.lateHeartbeatCount ?? 0) >= LATE_COUNT_MIN;
-    const isDue = isLate || this.#reports.has(self.nodeId) || degraded.length > 0;
-    for (const { nodeId, peerAddress } of peers) {
-      transport.send(peerAddress, [probe]);
-      if (!isDue) continue;
-      rpc.call(peerAddress, REPORT_HEALTH, { evidence, degraded }, REPORT_MS_MAX).then(
-        () => {
-          const atMs = clock.monotonicMs();
-          this.#links
-            .get(nodeId)
-            ?.noteRoundTrip(atMs - nowMs, atMs, SAMPLES_PER_PROBE * PERIOD.sampleMs);
-        },
+    for (const peer of peers) {
+      rpc.call(peer.peerAddress, REPORT_HEALTH, { evidence, degraded }, REPORT_MS_MAX).then(
+        () => this.#noteResponse(peer, nowMs),
         (error: unknown) => {
           if (!isWalrusError(error)) throw error; // otherwise, the next report repeats it
         },
       );
     }
+  }
+
+  #noteResponse({ nodeId, peerAddress }: NodeRecord, sentMs: number): void {
+    const { clock, metadata } = this.#options;
+    const link = this.#links.get(nodeId);
+    if (link === undefined) return;
+    const nowMs = clock.monotonicMs();
+    const others = peerAddress === metadata.leaderAddress ? [...this.#links.values()] : [];
+    const othersMs = others.filter((each) => each !== link).map((each) => each.roundTrips.bestMs);
+    const lostMs = link.roundTrips.add(nowMs - sentMs, {
+      intervalMs: SAMPLES_PER_PROBE * PERIOD.sampleMs,
+      followersMs: othersMs.length > 0 ? limitOfMost(othersMs) : Infinity,
+    });
+    link.noteRunning();
+    link.lost.add(lostMs, nowMs);
   }
 
   #processOf({ nodeId, diskId }: NodeRecord): string {
@@ -295,4 +313,8 @@ export class Health {
     const { nodes, disks } = this.#options.metadata.state;
     return disks.get(nodes.get(nodeId as NodeId)?.diskId ?? '')?.bootEpoch;
   }
+}
+
+function isEmpty({ pausedMs, diskMs, links }: HealthEvidence): boolean {
+  return pausedMs + diskMs + links.length === 0;
 }

@@ -3,6 +3,7 @@ import { expect, test } from '@jest/globals';
 import { LinkWatch } from './linkWatch.ts';
 import { OUTAGE_MS_MAX, WINDOW_MS } from './lostTime.ts';
 import { OwnDelays } from './ownDelays.ts';
+import { RoundTrips } from './roundTrips.ts';
 
 test.each([
   ['an idle link', { hasProbes: true, bytesPerMs: 0, isRunning: true }, 0],
@@ -29,4 +30,16 @@ test.each([
   delays.add({ nowMs: 0, lateMs: 0, cpuMs: 0, syncAgeMs: 0 });
   delays.add({ nowMs: 1000, ...sample });
   expect(delays.totals(1000)).toEqual({ pausedMs, diskMs });
+});
+
+test.each([
+  ['a link that has become late', 1, [304, 310, 305, 500], 150],
+  ['a distant region', 300, [304, 310, 305, 500], 0],
+  ['a link that is longer than any', 600, [600, 600, 600, 600], 400],
+  ['a busy peer', 1, [304, 310, 305, 5], 0],
+  ['an overloaded peer', 1, [200, 700, 350, 500], 0],
+])('the round trips of %s', (_, firstMs, laterMs, lostMs) => {
+  const trips = new RoundTrips();
+  const add = (ms: number): number => trips.add(ms, { intervalMs: 400, followersMs: Infinity });
+  expect([firstMs, ...laterMs, ...laterMs].map(add).at(-1)).toBe(lostMs);
 });

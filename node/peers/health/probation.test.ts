@@ -38,3 +38,27 @@ test('only a minority is degraded, and a node that is unwell now displaces one t
   };
   expect([after([2], 0), after([1, 2], 1), after([1], 2)]).toEqual([[2], [2], [1]]);
 });
+
+test('while stalls move from node to node, the cooldown doubles under any leader', () => {
+  const nodes = [new Probation(() => 1), new Probation(() => 1)] as const;
+  let nowMs = 0;
+  const minutes = [1, 2, 1, 2, 1, 2, 1].map((id) => {
+    const [leader, next] = id === 1 ? nodes : [nodes[1], nodes[0]];
+    const beganMs = nowMs;
+    leader.judge(unwell(id), 3, nowMs);
+    next.adopt(leader.all(nowMs), nowMs);
+    do nowMs += 10_000;
+    while (next.isCoolingDown(3 - id, nowMs));
+    return (nowMs - beganMs) / 60_000;
+  });
+  expect(minutes).toEqual([1, 2, 4, 8, 16, 30, 30]);
+});
+
+test('no cooldown applies to a shared fault, or once a node is unwell without its work', () => {
+  const probation = new Probation(() => 1);
+  const isHeld = [0, 3000, 9000, 18_000, 25_000].map((nowMs) => {
+    probation.judge(unwell(1), 5, nowMs);
+    return probation.isCoolingDown(2, nowMs);
+  });
+  expect(isHeld).toEqual([false, false, true, true, false]);
+});

@@ -6,6 +6,7 @@
 import { assert } from '../../../base/assert.ts';
 import { Backoff } from '../../../base/scheduling/backoff.ts';
 import type { DegradedNode, Symptom } from '../../../protocol/peer/health.ts';
+import { Cooldown } from './cooldown.ts';
 
 export const PROBATION = new Backoff({ minMs: 10_000, maxMs: 600_000 });
 /** A node that was well for this long starts again with the shortest probation. */
@@ -20,6 +21,7 @@ interface Episode extends Pick<DegradedNode, 'nodeId' | 'bootEpoch' | 'symptom' 
 }
 
 export class Probation {
+  readonly #cooldown = new Cooldown();
   /** The last one of each node. */
   readonly #episodes = new Map<number, Episode>();
   readonly #bootEpochOf: (nodeId: number) => number | undefined;
@@ -43,6 +45,13 @@ export class Probation {
     return [...this.#episodes.keys()].flatMap((id) => this.of(id, nowMs) ?? []);
   }
 
+  /** Whether the degradation of another node has yet to show that it helped (U6). */
+  isCoolingDown(nodeId: number, nowMs: number): boolean {
+    const cause = this.#cooldown.cause(nowMs);
+    if (cause === null || cause.nodeId === nodeId) return false;
+    return cause.bootEpoch === this.#bootEpochOf(cause.nodeId);
+  }
+
   /** On the metadata leader. At most a minority of the nodes is degraded afterwards. */
   judge(unwell: ReadonlyMap<number, Symptom>, nodeCount: number, nowMs: number): void {
     const present = this.all(nowMs).map(({ nodeId }) => nodeId);
@@ -55,6 +64,7 @@ export class Probation {
     const chosen = [...ranked].slice(0, countMax);
     for (const [id, symptom] of unwell) if (chosen.includes(id)) this.#extend(id, symptom, nowMs);
     this.#keepOnly(chosen);
+    this.#cooldown.note(this.all(nowMs), nowMs);
     assert(this.all(nowMs).length <= countMax, 'At most a minority is degraded');
   }
 
@@ -65,6 +75,7 @@ export class Probation {
       this.#episodes.set(node.nodeId, { ...node, ...times, isCutShort: false });
     }
     this.#keepOnly(degraded.map(({ nodeId }) => nodeId));
+    this.#cooldown.note(degraded, nowMs);
   }
 
   #keepOnly(nodeIds: readonly number[]): void {

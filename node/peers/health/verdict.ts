@@ -5,7 +5,7 @@
 import type { HealthEvidence, Symptom } from '../../../protocol/peer/health.ts';
 
 /** How many times more than the others a node must lose. */
-const WORSE_FACTOR = 4;
+export const WORSE_FACTOR = 4;
 
 export interface Observations {
   readonly nodeIds: readonly number[];
@@ -37,6 +37,19 @@ export function symptomOf(nodeId: number, observations: Observations): Symptom |
   const amongOthers = (): number[] =>
     pairsOf(baselineOf(nodeId, observations)).map((pair) => lostBetween(pair, evidence));
   return isWorse(reachedByMost(linksMs), amongOthers, leastMs) ? 'Network' : null;
+}
+
+/** Whether a node loses little time, apart from what the suspect costs it. */
+export function isWellBeside(
+  nodeId: number,
+  suspectId: number,
+  observations: Observations,
+): boolean {
+  const { nodeIds, evidence, lostMsMin } = observations;
+  const { pausedMs = 0, diskMs = 0 } = evidence.get(nodeId) ?? {};
+  const peers = nodeIds.filter((id) => id !== nodeId && id !== suspectId);
+  const linksMs = reachedByMost(peers.map((id) => lostBetween([nodeId, id], evidence)));
+  return Math.max(pausedMs, diskMs, linksMs) < lostMsMin;
 }
 
 /** The nodes whose links show what is normal. Those on a node's host share its network. */
@@ -90,6 +103,6 @@ function reachedByMost(values: readonly number[]): number {
 }
 
 /** The lowest value that more than half stay within. */
-function limitOfMost(values: readonly number[]): number {
+export function limitOfMost(values: readonly number[]): number {
   return values.toSorted((a, b) => a - b)[values.length >> 1] ?? 0;
 }

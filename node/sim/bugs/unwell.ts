@@ -1,4 +1,4 @@
-/** Planted bugs in the treatment of unwell nodes (U1-U4). */
+/** Planted bugs in the treatment of unwell nodes (U1-U6). */
 import type { PlantedBug } from './types.ts';
 
 const HEALTH = 'node/peers/health';
@@ -44,5 +44,53 @@ export const UNWELL_BUGS: readonly PlantedBug[] = [
     seeds: 80,
     knownSeed: 11,
     changes: [{ file: 'node/services/backend.ts', find: 'this.#queues.release();', replace: '' }],
+  },
+  {
+    name: 'LateLeaderKeepsWork',
+    rule: 'U1',
+    what: 'round trips are compared only with a constant',
+    foundBy: ['ProgressInFault', 'SignalsTrue'],
+    focus: 'unwellHost',
+    seeds: 100,
+    changes: [
+      {
+        file: `${HEALTH}/roundTrips.ts`,
+        find: 'Math.max(0, delayMs - allowedMs) / 2',
+        replace: '0',
+      },
+    ],
+  },
+  {
+    name: 'UnsharedVerdictKept',
+    rule: 'U5',
+    what: 'a former leader keeps a verdict that the new one lacks',
+    foundBy: ['RightNodeDegraded'],
+    focus: 'unwellHost',
+    seeds: 100,
+    changes: [{ file: `${HEALTH}/health.ts`, find: 'this.#unconfirmedCount + 1', replace: '0' }],
+  },
+  {
+    name: 'CrowdedNodeDegraded',
+    rule: 'U6',
+    what: 'a node is degraded although the others lack CPU too',
+    foundBy: ['RightNodeDegraded'],
+    focus: 'unwellHost',
+    seeds: 100,
+    changes: [{ file: `${HEALTH}/assessor.ts`, find: '!isStarved && ', replace: '' }],
+  },
+  {
+    name: 'FutileDegradationRepeated',
+    rule: 'U6',
+    what: 'one node after the other is degraded for the same work',
+    foundBy: ['RightNodeDegraded'],
+    focus: 'unwellHost',
+    seeds: 100,
+    changes: [
+      {
+        file: `${HEALTH}/assessor.ts`,
+        find: 'this.#probation.isCoolingDown(suspectId, this.#nowMs)',
+        replace: 'false',
+      },
+    ],
   },
 ];

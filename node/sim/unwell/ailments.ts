@@ -1,6 +1,9 @@
-/** Lasting faults of one host, whose process keeps running. */
+/** Lasting faults of hosts whose processes keep running. */
+import { between } from '../../../base/system/random.ts';
+import { REPORT_HEALTH } from '../../../protocol/peer/health.ts';
 import type { Machine, SimCluster } from '../simCluster.ts';
 import { cutBoth } from '../stage.ts';
+import { degradedIn } from './verdicts.ts';
 
 export interface Patient {
   readonly cluster: SimCluster;
@@ -15,7 +18,10 @@ export interface Ailment {
   /** How long it lasts and pauses, if it comes and goes. */
   readonly rhythmMs?: readonly [bad: number, good: number];
   /** Who may be degraded for it, if not the victim. */
-  readonly blames?: 'EitherEnd' | 'Nobody';
+  readonly blames?: 'EitherEnd' | 'Nobody' | 'Anyone';
+  /** Degrading cannot end it, so applications may be slow. At most one node may be tried. */
+  readonly isIncurable?: true;
+  readonly strikesLeader?: true;
 }
 
 function ofNetwork(impair: (patient: Patient) => void): Ailment['strike'] {
@@ -29,6 +35,39 @@ function slowSyncs(machines: readonly Machine[], ms: number): () => void {
   const before = new Map(machines.map(({ disk }) => [disk, disk.faults]));
   for (const [disk, faults] of before) disk.faults = { ...faults, syncMs: { min: ms, max: ms } };
   return () => before.forEach((faults, disk) => (disk.faults = faults));
+}
+
+/** Pauses each node about once a second, for the time that `pauseMs` returns. */
+function starve(cluster: SimCluster, pauseMs: (machine: Machine) => number): () => void {
+  let isOver = false;
+  const pause = (machine: Machine): void => {
+    if (isOver) return;
+    machine.process?.pause();
+    cluster.scheduler.schedule(pauseMs(machine), () => machine.process?.resume());
+    cluster.scheduler.schedule(between(cluster.random, 800, 1200), () => pause(machine));
+  };
+  cluster.machines.forEach(pause);
+  return () => (isOver = true);
+}
+
+/** The work is too much for any node, and moves on to the next when one is degraded. */
+function overload({ cluster, victim, others }: Patient): () => void {
+  let queue = [victim, ...others];
+  return starve(cluster, (machine) => {
+    if (machine === queue[0] && degradedIn(cluster).includes(machine))
+      queue = [...queue.slice(1), machine];
+    return machine === queue[0] ? 400 : 0;
+  });
+}
+
+/** Only the victim knows of its slow disk, so it is the only one to know of its degradation. */
+function unreportedDisk({ cluster, victim }: Patient): () => void {
+  cluster.network.lostApiKeys.set(victim.address, REPORT_HEALTH.apiKey);
+  const restoreDisk = slowSyncs([victim], 700);
+  return () => {
+    restoreDisk();
+    cluster.network.lostApiKeys.clear();
+  };
 }
 
 const isolate = ofNetwork(({ cluster, victim }) => cluster.network.isolate(victim.address));
@@ -61,5 +100,23 @@ export const AILMENTS: Readonly<Record<string, Ailment>> = {
     rhythmMs: [490, 10],
   },
   syncSpikes: { strike: ({ victim }) => slowSyncs([victim], 1500), rhythmMs: [1500, 3000] },
-  allSlow: { strike: ({ cluster }) => slowSyncs(cluster.machines, 450), blames: 'Nobody' },
+  allSlow: {
+    strike: ({ cluster }) => slowSyncs(cluster.machines, 450),
+    blames: 'Nobody',
+    isIncurable: true,
+  },
+  crowdedHost: {
+    strike: ({ cluster, victim }) => starve(cluster, (machine) => (machine === victim ? 400 : 190)),
+    blames: 'Nobody',
+    isIncurable: true,
+  },
+  overload: { strike: overload, blames: 'Anyone', isIncurable: true },
+  lateLeader: {
+    strike: ({ cluster: { network }, victim }) => {
+      network.distancesMs.set(victim.address, 150);
+      return () => network.distancesMs.clear();
+    },
+    strikesLeader: true,
+  },
+  unreportedDisk: { strike: unreportedDisk, strikesLeader: true, isIncurable: true },
 };

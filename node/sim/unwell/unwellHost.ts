@@ -1,6 +1,6 @@
 /**
  * A run of its own (`--focus unwellHost`): one host has a lasting fault, and applications must make
- * progress during it (U1-U4).
+ * progress during it (U1-U6).
  */
 import { assertDefined } from '../../../base/assert.ts';
 import { between, chance, pick } from '../../../base/system/random.ts';
@@ -16,6 +16,7 @@ import { eventually } from '../store/administration.ts';
 import { AILMENTS } from './ailments.ts';
 import type { Ailment, Patient } from './ailments.ts';
 import { Application } from './application.ts';
+import { Verdicts, degradedIn } from './verdicts.ts';
 
 const TOPIC = 'orders';
 const PARTITION_COUNT = 6;
@@ -57,30 +58,46 @@ async function endure(
 ): Promise<void> {
   const [name, ailment] = pick(random, Object.entries(AILMENTS));
   const leader = assertDefined(metadataLeader(cluster), 'A calm cluster has a leader');
-  const victim = chance(random, 0.3) ? leader : pick(random, cluster.machines);
+  const victim =
+    (ailment.strikesLeader ?? chance(random, 0.3)) ? leader : pick(random, cluster.machines);
   const others = shuffled(random, cluster.machines).filter((each) => each !== victim);
-  const { blames = 'Victim' } = ailment;
-  const blamed = { Victim: [victim], EitherEnd: [victim, others[0]], Nobody: [] }[blames];
+  const { blames = 'Victim', isIncurable = false } = ailment;
+  const blamed = {
+    Victim: [victim],
+    EitherEnd: [victim, others[0]],
+    Nobody: [],
+    Anyone: cluster.machines,
+  }[blames];
   const fault = `${name} on node ${victim.nodeId}`;
   cluster.trace(null, `nemesis: ${fault}`);
   const cure = afflict({ cluster, victim, others }, ailment);
   const faultMs = pick(random, FAULTS_MS);
+  const verdicts = new Verdicts(cluster);
   for (let elapsedMs = 0; elapsedMs < faultMs; elapsedMs += POLL_MS) {
     await cluster.run(POLL_MS);
     const when = `${elapsedMs} ms into ${fault}`;
     const wronged = degradedIn(cluster).find((each) => !blamed.some((one) => one === each));
     if (wronged !== undefined)
       throw new Violation('RightNodeDegraded', `node ${wronged.nodeId} is degraded ${when}`);
-    const dueMs = cluster.scheduler.nowMs - LATENCY_MS_MAX;
-    const late = applications.find(({ pending }) => pending !== null && pending.sinceMs < dueMs);
-    if (late !== undefined && elapsedMs >= SETTLE_MS && blames !== 'Nobody')
-      throw new Violation(
-        'ProgressInFault',
-        `a ${late.pending?.step} of ${late.at.log} waits ${when}`,
-      );
+    verdicts.check(when);
+    if (isIncurable && verdicts.degraded.size > 1)
+      throw new Violation('RightNodeDegraded', `a second node is degraded in vain ${when}`);
+    if (!isIncurable && elapsedMs >= SETTLE_MS) checkProgress(cluster, applications, when);
   }
-  if (blames !== 'Nobody') await checkDiagnosis(cluster, victim, fault);
+  if (!isIncurable) await checkDiagnosis(cluster, victim, fault);
   cure();
+}
+
+function checkProgress(
+  cluster: SimCluster,
+  applications: readonly Application[],
+  when: string,
+): void {
+  const dueMs = cluster.scheduler.nowMs - LATENCY_MS_MAX;
+  for (const { pending, at } of applications) {
+    if (pending !== null && pending.sinceMs < dueMs)
+      throw new Violation('ProgressInFault', `a ${pending.step} of ${at.log} waits ${when}`);
+  }
 }
 
 /** A new metadata leader may be due, so `doctor` gets a few attempts. */
@@ -111,9 +128,4 @@ function afflict(patient: Patient, { strike, rhythmMs }: Ailment): () => void {
   };
   relapse();
   return () => (isCured = true);
-}
-
-function degradedIn(cluster: SimCluster): Machine[] {
-  const { health } = metadataLeader(cluster)?.parts ?? {};
-  return cluster.machines.filter(({ nodeId }) => health?.isDegraded(nodeId) === true);
 }

@@ -37,6 +37,11 @@ const BOUNDS = {
     why: "Their clients moved no byte of a response or a request for 10 s. The node's log has addresses. If they are only busy, raise maxNodeInFlightBytes",
     command: 'walrus cluster clients',
   },
+  WithheldDegradations: {
+    what: 'left an unwell node in service, because moving its work was unlikely to help',
+    why: "The other nodes had no spare capacity, or the stalls moved on after the last degradation. The node's log names the unwell one. Give the nodes more CPU, or reduce the load",
+    command: 'walrus cluster status',
+  },
   RunningJobs: {
     what: 'handed over a partition before its jobs had finished',
     why: 'A planned move waits only for short jobs, so these were delivered again',
