@@ -200,7 +200,8 @@ test('a wrong TLS setting gets the orderly end by which clients recognize it', a
 
 test('a connection that stalls in its first response is reset', async () => {
   const limits = { maxNodeInFlightBytes: MIB, maxConnectionInFlightBytes: MIB };
-  const { node, connect } = await started(limits);
+  const { node, server, connect } = await started(limits);
+  server.shared.memory.context.freeDiskBytes = () => 0; // so that nothing is spilled
   await node.wait(node.kafka().call(Produce, 9, produceOf(600 * KIB)));
   const stalled = [await connect(), await connect(), await connect()] as const;
   for (const { client } of stalled) {

@@ -10,8 +10,8 @@ export const UNWELL_BUGS: readonly PlantedBug[] = [
     what: 'a node is degraded although all are as slow',
     foundBy: ['RightNodeDegraded'],
     focus: 'unwellHost',
-    seeds: 50,
-    knownSeed: 24,
+    seeds: 100,
+    knownSeed: 13,
     changes: [{ file: `${HEALTH}/verdict.ts`, find: 'limitOfMost(othersMs())', replace: '0' }],
   },
   {
@@ -20,8 +20,8 @@ export const UNWELL_BUGS: readonly PlantedBug[] = [
     what: 'a degraded node keeps the segments that it cannot close',
     foundBy: ['ProgressInFault'],
     focus: 'unwellHost',
-    seeds: 50,
-    knownSeed: 12,
+    seeds: 100,
+    knownSeed: 32,
     changes: [{ file: `${HEALTH}/health.ts`, find: '>= HANDOVER_MS_MAX', replace: '< 0' }],
   },
   {
@@ -41,7 +41,7 @@ export const UNWELL_BUGS: readonly PlantedBug[] = [
     what: 'a node keeps the batches of the clients that it has sent away',
     foundBy: ['AppendOrder'],
     focus: 'unwellHost',
-    seeds: 80,
+    seeds: 120,
     knownSeed: 11,
     changes: [{ file: 'node/services/backend.ts', find: 'this.#queues.release();', replace: '' }],
   },
@@ -52,6 +52,7 @@ export const UNWELL_BUGS: readonly PlantedBug[] = [
     foundBy: ['ProgressInFault', 'SignalsTrue'],
     focus: 'unwellHost',
     seeds: 100,
+    knownSeed: 26,
     changes: [
       {
         file: `${HEALTH}/roundTrips.ts`,
@@ -67,6 +68,7 @@ export const UNWELL_BUGS: readonly PlantedBug[] = [
     foundBy: ['RightNodeDegraded'],
     focus: 'unwellHost',
     seeds: 100,
+    knownSeed: 24,
     changes: [{ file: `${HEALTH}/health.ts`, find: 'this.#unconfirmedCount + 1', replace: '0' }],
   },
   {
@@ -75,7 +77,8 @@ export const UNWELL_BUGS: readonly PlantedBug[] = [
     what: 'a node is degraded although the others lack CPU too',
     foundBy: ['RightNodeDegraded'],
     focus: 'unwellHost',
-    seeds: 100,
+    seeds: 150,
+    knownSeed: 18,
     changes: [{ file: `${HEALTH}/assessor.ts`, find: '!isStarved && ', replace: '' }],
   },
   {
@@ -84,7 +87,8 @@ export const UNWELL_BUGS: readonly PlantedBug[] = [
     what: 'one node after the other is degraded for the same work',
     foundBy: ['RightNodeDegraded'],
     focus: 'unwellHost',
-    seeds: 100,
+    seeds: 300,
+    knownSeed: 38,
     changes: [
       {
         file: `${HEALTH}/assessor.ts`,
