@@ -87,11 +87,9 @@ const SEND_AWAY: Record<string, (world: World) => Promise<void>> = {
 describe.each(Object.entries(SEND_AWAY))('a node that is %s', (_, sendAway) => {
   test('resets connections without an ordinary response, and ends the others', async () => {
     const world = await started();
-    const [idle, eager, used] = [
-      await world.connect(),
-      await world.connect(),
-      await world.connect(),
-    ];
+    const idle = await world.connect();
+    const eager = await world.connect();
+    const used = await world.connect();
     for (const each of [idle, eager, used]) await each.versions();
     await used.metadata();
     await sendAway(world);
@@ -103,11 +101,9 @@ describe.each(Object.entries(SEND_AWAY))('a node that is %s', (_, sendAway) => {
 
   test('completes logins first, unless they take too long', async () => {
     const world = await started();
-    const [early, begun, stuck] = [
-      await world.connect(),
-      await world.connect(),
-      await world.connect(),
-    ];
+    const early = await world.connect();
+    const begun = await world.connect();
+    const stuck = await world.connect();
     await early.versions();
     for (const each of [begun, stuck]) await each.handshake();
     await sendAway(world);
@@ -122,7 +118,8 @@ describe.each(Object.entries(SEND_AWAY))('a node that is %s', (_, sendAway) => {
 
 test('a stop waits for a login, but not for a connection that has long been idle', async () => {
   const { node, server, connect } = await started();
-  const [idle, login] = [await connect(), await connect()];
+  const idle = await connect();
+  const login = await connect();
   await idle.versions();
   await node.cluster.run(HANDSHAKE_GRACE_MS);
   await login.handshake();
@@ -137,7 +134,8 @@ test('a stop waits for a login, but not for a connection that has long been idle
 
 test('a stopped node resets silent connections and unanswered first requests', async () => {
   const { node, server, connect } = await started();
-  const [silent, waiting] = [await connect(), await connect()];
+  const silent = await connect();
+  const waiting = await connect();
   waiting.client.send(Fetch, 11, fetchFrom(0));
   await node.cluster.run(10);
   server.stop();
@@ -155,7 +153,8 @@ test('a cut-off node resets a connection whose first request it cannot answer', 
 
 test('a token that expires during a reauthentication lets only that complete', async () => {
   const { node, connect } = await started();
-  const [renewing, other] = [await connect(), await connect()];
+  const renewing = await connect();
+  const other = await connect();
   for (const each of [renewing, other]) await each.handshake().then(() => each.authenticate());
   await node.cluster.run(TOKEN_MS - 500);
   for (const each of [renewing, other]) await each.handshake();
@@ -176,7 +175,8 @@ test('the connection limit resets both a displaced and a rejected connection', a
 test('a connection that stays silent, or never logs in, is reset', async () => {
   const { connect } = await started();
   jest.spyOn(Authenticator.prototype, 'isOwed', 'get').mockReturnValue(true);
-  const [silent, anonymous] = [await connect(), await connect()];
+  const silent = await connect();
+  const anonymous = await connect();
   await anonymous.versions();
   expect(await anonymous.closeAfter(60_000)).toBe('reset');
   expect(await silent.closeAfter(SILENT_MS_MAX)).toBe('reset');
