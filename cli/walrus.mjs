@@ -45,7 +45,11 @@ function runNewer(newer) {
 }
 
 if (isOldNode()) {
-  const newer = path.join(root, 'node_modules', '.bin', 'node');
+  const newer = path.join(
+    root,
+    'node_modules',
+    process.platform === 'win32' ? 'node/bin/node.exe' : '.bin/node',
+  );
   if (isCheckout && existsSync(newer)) runNewer(newer);
   else if (isCheckout) fail('a checkout runs on its own pinned Node.js: run npm install first');
   else fail(`Node.js ${NODE_MIN.join('.')} or newer is needed, and this is ${process.version}`);

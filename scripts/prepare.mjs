@@ -11,7 +11,8 @@ const {
   _PACOTE_NO_PREPARE_: gitSources,
 } = process.env;
 if (path.isAbsolute(packed)) {
-  const { status } = spawnSync('npm', ['run', 'build'], { stdio: 'inherit' });
+  // On Windows, npm is a batch file, which needs a shell.
+  const { status } = spawnSync('npm run build', { stdio: 'inherit', shell: true });
   process.exit(status ?? 1);
 }
 // Up to version 11 npm then installs a link to its own clone, and deletes the clone.

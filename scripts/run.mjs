@@ -6,11 +6,9 @@ import { spawn, spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { constants } from 'node:os';
 import path from 'node:path';
+import { fileURLToPath } from 'node:url';
 
-const root = path.resolve(
-  import.meta.dirname ?? path.dirname(new URL(import.meta.url).pathname),
-  '..',
-);
+const root = path.dirname(path.dirname(fileURLToPath(import.meta.url)));
 const modules = path.join(root, 'node_modules');
 
 /**
@@ -41,7 +39,8 @@ function isInstalled() {
 function install() {
   if (isInstalled()) return;
   process.stderr.write('walrus: installing dependencies (npm ci), this takes a minute\n');
-  const npm = spawnSync('npm', ['ci', '--no-audit', '--no-fund', '--loglevel=error'], {
+  const npm = spawnSync('npm ci --no-audit --no-fund --loglevel=error', {
+    shell: true, // on Windows, npm is a batch file
     cwd: root,
     stdio: ['ignore', 2, 2],
     env: withoutNpmState(),
@@ -63,13 +62,24 @@ function withoutNpmState() {
   );
 }
 
+// On Windows, node_modules/.bin has batch files, which cannot be spawned. Returns what they run.
+function resolveCommand(name, args) {
+  if (process.platform !== 'win32') return [name, args];
+  const node = path.join(modules, 'node', 'bin', 'node.exe');
+  if (name === 'node') return [node, args];
+  const script = packagesOf(path.join(root, 'package-lock.json'))[`node_modules/${name}`]?.bin?.[
+    name
+  ];
+  return script === undefined ? [name, args] : [node, [path.join(modules, name, script), ...args]];
+}
+
 const [command, ...args] = process.argv.slice(2);
 if (command === undefined) {
   process.stderr.write('usage: node scripts/run.mjs COMMAND [ARGS...]\n');
   process.exit(2);
 }
 install();
-const child = spawn(command, args, {
+const child = spawn(...resolveCommand(command, args), {
   cwd: root,
   stdio: 'inherit',
   env: {

@@ -45,10 +45,25 @@ function project(installed: object | string | null) {
     for (const call of calls) expect(call).toMatch(/^ci /);
     return { status, calls: calls.length };
   };
-  return { run };
+  return { run, root, write };
 }
 
 describe('scripts/run.mjs', () => {
+  test.each([
+    ['node', /^a b$/],
+    ['tool', /node_modules\/tool\/cli\.js a b$/],
+  ])('on Windows, runs %s without a batch file', (command, line) => {
+    const lock = { packages: { 'node_modules/tool': { bin: { tool: 'cli.js' } } } };
+    const { root, write } = project(lock);
+    write('package-lock.json', JSON.stringify(lock));
+    write('node_modules/node/bin/node.exe', '#!/bin/sh\necho "$@"\n', 0o755);
+    write('windows.cjs', "Object.defineProperty(process, 'platform', { value: 'win32' });");
+    const args = ['--require', './windows.cjs', 'scripts/run.mjs', command, 'a b'];
+    expect(
+      spawnSync(process.execPath, args, { cwd: root, encoding: 'utf8' }).stdout.trim(),
+    ).toMatch(line);
+  });
+
   test.each([
     ['all of it', { packages: PACKAGES }],
     ['all but what is for other platforms', { packages: { 'node_modules/sea': sea } }],

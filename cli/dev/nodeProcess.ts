@@ -51,7 +51,9 @@ function fromRoot(name: string): string {
 
 /** Nodes run on Node.js, whatever runs the tests. A checkout has its own. */
 function nodeProgram(): string {
-  const pinned = fromRoot('node_modules/node/bin/node');
+  const pinned = fromRoot(
+    `node_modules/node/bin/node${process.platform === 'win32' ? '.exe' : ''}`,
+  );
   if (existsSync(pinned)) return pinned;
   return 'bun' in process.versions || 'deno' in process.versions ? 'node' : process.execPath;
 }

@@ -1,6 +1,7 @@
 /** `walrus dev -- COMMAND`: runs a program against a throwaway cluster. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { existsSync } from 'node:fs';
 import { constants } from 'node:os';
 import process from 'node:process';
 import { isatty } from 'node:tty';
@@ -10,6 +11,7 @@ import type { Output } from '../output/output.ts';
 import { nodeSetupOf } from './nodeSetup.ts';
 import { START_TIMEOUT_MS, ThrowawayCluster } from './throwawayCluster.ts';
 import type { ThrowawayOptions } from './throwawayCluster.ts';
+import { batchCommandLine } from './windowsCommand.ts';
 
 /** As a shell reports them. */
 const SHELL_EXIT = { notExecutable: 126, notFound: 127, signalBase: 128 };
@@ -56,7 +58,14 @@ async function runProgram(
     WALRUS_ADDR: addresses,
     WALRUS_CONTEXT: NO_CONTEXT, // an inherited one would send `walrus` commands to another cluster
   };
-  const child = spawn(program, args, { stdio: 'inherit', env });
+  const batch =
+    process.platform === 'win32'
+      ? batchCommandLine([program, ...args], process.env, existsSync)
+      : null;
+  const child =
+    batch === null
+      ? spawn(program, args, { stdio: 'inherit', env })
+      : spawn(batch, { stdio: 'inherit', env, shell: true });
   const forward = (signal: NodeJS.Signals): void => {
     // A terminal has sent its Ctrl-C to the program too.
     if (signal !== 'SIGINT' || !isatty(0)) child.kill(signal);

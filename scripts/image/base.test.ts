@@ -66,8 +66,11 @@ describe('readElf()', () => {
   });
 });
 
+// Only there is Node.js an ELF file, as in the image.
+const testOnLinux = process.platform === 'linux' ? test : test.skip;
+
 describe('on this machine', () => {
-  test('finds the libraries that the loader itself finds', () => {
+  testOnLinux('finds the libraries that the loader itself finds', () => {
     const base = thisMachine();
     expect(base.platform.cpu).toBe(process.arch);
     const { interpreter } = readElf(fs.readFileSync(base.node)) ?? {};

@@ -39,7 +39,10 @@ test.each([{ license: 'ISC' }, { repository: 'b.git' }])('no text is borrowed fo
   expect(() => declaredLicenses(folders)).toThrow('native@1 has no license file');
 });
 
-test('every package of the image has a license text', () => {
+// Only there is Node.js an ELF file, as in the image.
+const testOnLinux = process.platform === 'linux' ? test : test.skip;
+
+testOnLinux('every package of the image has a license text', () => {
   const lock = JSON.parse(fs.readFileSync('package-lock.json', 'utf8')) as Lock;
   const folders = productionPackages(lock, thisMachine().platform);
   expect(declaredLicenses(folders)).toContain('License file of @node-rs/crc32@');

@@ -130,6 +130,9 @@ describe('the Dockerfile', () => {
   });
 });
 
+// Only there is Node.js an ELF file, as in the image.
+const testOnLinux = process.platform === 'linux' ? test : test.skip;
+
 describe('productionPackages()', () => {
   const lock = JSON.parse(read('package-lock.json')) as Lock;
   const native = (folder: string): boolean => folder.startsWith('node_modules/@node-rs/crc32-');
@@ -143,7 +146,7 @@ describe('productionPackages()', () => {
     expect(packages.filter(native)).toEqual([folder]);
   });
 
-  test('has every dependency of the package, and none for development', () => {
+  testOnLinux('has every dependency of the package, and none for development', () => {
     const { dependencies } = JSON.parse(read('package.json')) as {
       dependencies: Record<string, string>;
     };

@@ -10,6 +10,7 @@ import type { ByteRange, ObjectStore, StoreProblem } from '../../../base/system/
 import { Semaphore } from '../../../base/scheduling/semaphore.ts';
 import { within } from '../../../base/scheduling/within.ts';
 import { errnoOf } from '../errno.ts';
+import { canSyncDirectories, retryWhileBusyAsync } from '../windowsFiles.ts';
 
 /**
  * Node.js has four threads for files, which the node's own syncs need too. A network file system
@@ -46,7 +47,7 @@ export class DirectoryStore implements ObjectStore {
       const temporary = `${file}.${randomUUID()}.tmp`;
       try {
         await writeFile(temporary, pieces, { flush: true, mode: 0o640 });
-        await rename(temporary, file);
+        await retryWhileBusyAsync(() => rename(temporary, file));
       } catch (error) {
         await rm(temporary, { force: true });
         throw error;
@@ -129,6 +130,7 @@ export class DirectoryStore implements ObjectStore {
 }
 
 async function syncDirectory(folder: string): Promise<void> {
+  if (!canSyncDirectories()) return;
   const handle = await open(folder);
   await handle.sync().finally(() => handle.close());
 }
