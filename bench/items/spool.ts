@@ -65,7 +65,6 @@ function rocksDb(writers: number, targetRatio: number): Peer {
 
 const RAW_WRITES: Peer = {
   baselineName: 'raw writes',
-  targetRatio: 0.7,
   prepare: () => Promise.resolve(),
   baseline: inFolder((folder) => {
     const fd = fs.openSync(path.join(folder, 'raw'), 'w');
@@ -104,7 +103,7 @@ function synced(writers: number, targetRatio: number): Contest {
 
 export const SPOOL_ITEMS: readonly Contest[] = [
   contest('unsynced', 'appends without sync', [rocksDb(0, 3), sqlite('unsynced'), RAW_WRITES]),
-  synced(1, 1.3),
+  synced(1, 1),
   synced(64, 3),
-  contest('cursor', 'reading with a cursor', [{ ...sqlite('cursor'), targetRatio: 5 }]),
+  contest('cursor', 'reading with a cursor', [{ ...sqlite('cursor'), targetRatio: 3 }]),
 ];

@@ -3,16 +3,16 @@
 // Delivery is at least once: a crash or a timeout before a commit repeats the last batch.
 import { createServer } from 'node:http';
 import { buffer } from 'node:stream/consumers';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { connect } from 'walrus/client';
 import { openStore } from 'walrus-embedded';
 
 // Below the cluster's limit, because an event that it rejects would block all later ones.
 const EVENT_BYTES_MAX = 256 * 1024;
-const RETRY_MS = 1000;
+// Beyond this, new events get a 503, and the waiting ones stay.
+const STORE_BYTES_MAX = 1024 ** 3;
 
 const [directory, addresses] = process.argv.slice(2);
-const store = await openStore({ directory });
+const store = await openStore({ directory, maxSizeBytes: STORE_BYTES_MAX });
 const events = store.topic('events');
 const cursor = events.cursor('forwarder');
 await events.setRetention({ untilCommitted: true });
@@ -28,19 +28,21 @@ async function answer(request) {
   }
 }
 
-async function forward() {
-  const client = await connect({ addresses: addresses.split(',') });
-  try {
-    const producer = await client.producer({ topic: 'events' });
-    cursor.seek(cursor.committedOffset);
-    while (await cursor.wait()) {
-      for (const { value } of cursor.read()) await producer.send({ value });
-      await producer.flush();
-      await cursor.commit();
-    }
-  } finally {
-    await client.close();
-  }
+let client = null;
+let producer = null;
+
+async function forward(records) {
+  client ??= await connect({ addresses: addresses.split(',') });
+  producer ??= await client.producer({ topic: 'events' });
+  for (const { value } of records) await producer.send({ value });
+  await producer.flush();
+}
+
+async function disconnect(error) {
+  console.error(`Cannot forward: ${error.message}`);
+  await client?.close().catch(() => undefined); // the retry sends its records again
+  client = null;
+  producer = null;
 }
 
 const server = createServer(async (request, response) => {
@@ -51,7 +53,8 @@ server.listen(process.env.PORT ?? 0, '127.0.0.1', () => {
   console.log(`http://127.0.0.1:${server.address().port}`);
 });
 
-for (;;) {
-  await forward().catch((error) => console.error(`Cannot forward: ${error.message}`));
-  await sleep(RETRY_MS);
-}
+await cursor.consume(forward, {
+  maxRetryDelayMs: 2000,
+  onError: disconnect,
+  onLoss: (error) => console.error(`Skipping events: ${error.message}`),
+});

@@ -12,7 +12,7 @@ import { pathToFileURL } from 'node:url';
 import { openStore } from './embedded.ts';
 
 const ENTRY = pathToFileURL(path.resolve('node/io/embedded.ts')).href;
-const NODE = path.resolve('node_modules/.bin/node');
+const NODE = process.execPath;
 
 let folder: string;
 beforeEach(() => {

@@ -2,10 +2,19 @@
  * The embeddable engine: a durable log in a directory, in the program's own process
  * (docs/embedded.md).
  */
+import fs from 'node:fs';
+import process from 'node:process';
 import * as zlib from 'node:zlib';
-import { NON_EMPTY_STRING, checkOptions, oneOf, required } from '../../base/arguments.ts';
+import {
+  NON_EMPTY_STRING,
+  checkOptions,
+  oneOf,
+  required,
+  wholeNumber,
+} from '../../base/arguments.ts';
 import type { Kind, OptionsOf } from '../../base/arguments.ts';
 import { SILENT, type Logger } from '../../base/system/log.ts';
+import { MIB } from '../../base/units.ts';
 import { installZlib } from '../../protocol/compression/decompress.ts';
 import { installNativeCrc32c } from './nativeCrc32c.ts';
 import { RealClock } from './realClock.ts';
@@ -20,6 +29,8 @@ export type { Logger } from '../../base/system/log.ts';
 export type { EmbeddedStore } from '../storage/embedded/store.ts';
 export type { OutgoingHeader } from '../../protocol/outgoingRecord.ts';
 export type { EmbeddedInput, EmbeddedNewRecord } from '../storage/embedded/arguments.ts';
+export type { BackupResult } from '../storage/embedded/backup.ts';
+export type { ConsumeHandler, ConsumeOptions } from '../storage/embedded/consumer.ts';
 export type { EmbeddedCursor } from '../storage/embedded/cursor.ts';
 export type { EmbeddedHeader, EmbeddedRecord, WaitOptions } from '../storage/embedded/reader.ts';
 export type { EmbeddedRetention } from '../storage/embedded/retention.ts';
@@ -37,7 +48,14 @@ export interface OpenStoreOptions {
    */
   readonly sync?: 'always' | 'none';
   readonly logger?: Logger;
+  /**
+   * The most that the store's files may take, at least 16 MiB. At that size, writes fail with
+   * DISK_FULL until records are deleted. Default: no limit.
+   */
+  readonly maxSizeBytes?: number;
 }
+
+const SIZE_LIMIT_BYTES_MIN = 16 * MIB;
 
 const LOGGER: Kind = {
   wanted: 'an object with a function log(level, message, fields)',
@@ -55,6 +73,7 @@ const OPTIONS: OptionsOf<OpenStoreOptions> = {
     directory: required(NON_EMPTY_STRING),
     sync: oneOf('always', 'none'),
     logger: LOGGER,
+    maxSizeBytes: wholeNumber(SIZE_LIMIT_BYTES_MIN),
   },
 };
 
@@ -64,15 +83,32 @@ const OPTIONS: OptionsOf<OpenStoreOptions> = {
  *   DISK_FAILED
  */
 export async function openStore(options: OpenStoreOptions): Promise<EmbeddedStore> {
-  const { directory, sync = 'always', logger = SILENT } = checkOptions(OPTIONS, options);
+  const {
+    directory,
+    sync = 'always',
+    logger = SILENT,
+    maxSizeBytes,
+  } = checkOptions(OPTIONS, options);
   await installNativeCrc32c(logger);
   installZlib(zlib);
   return openEmbedded({
-    disk: new RealDisk(directory),
+    disk: new RealDisk(directory, { renewsLocks: true }),
     clock: new RealClock(),
     idleClock: new RealClock({ keepsAlive: false }),
     random: new RealRandom(),
     logger,
+    warn: logger === SILENT ? (message) => process.emitWarning(message) : undefined,
     sync,
+    maxSizeBytes,
+    systemBootId: readSystemBootId(),
+    openDisk: (target) => new RealDisk(target),
   });
+}
+
+function readSystemBootId(): string | undefined {
+  try {
+    return fs.readFileSync('/proc/sys/kernel/random/boot_id', 'utf8') || undefined;
+  } catch {
+    return undefined; // only Linux has one
+  }
 }

@@ -12,13 +12,16 @@
  * Hosts that share a network file system are excluded as far as that file system supports fcntl
  * locks.
  *
- * `LOCK.owner` beside it says who holds it. It is for messages only and never decides anything.
+ * A process loses its fcntl locks on a file when it closes any descriptor of it, as a program does
+ * that copies its own directory. So an embedded store renews its lock. Until then, on Linux, a
+ * newcomer sees that the process named in `LOCK.owner` still has the file open.
  * @see docs/adr/0010-data-directory-lock.md
  */
 import fs from 'node:fs';
 import os from 'node:os';
 import process from 'node:process';
 import type { DatabaseSync } from 'node:sqlite';
+import { clearInterval, setInterval } from 'node:timers';
 import type { DiskLock } from '../../base/system/disk.ts';
 import { WalrusError, messageOf } from '../../base/errors.ts';
 import { diskError } from './diskErrors.ts';
@@ -26,28 +29,77 @@ import { diskError } from './diskErrors.ts';
 const SQLITE_BUSY = 5;
 /** A journal file would need space, so a full disk could not be opened to free it. */
 const LOCK_SQL = 'PRAGMA journal_mode = MEMORY; BEGIN EXCLUSIVE';
+const RENEWAL_MS = 100;
 
 /** The databases of all locks that are held: one that is garbage would be closed, and unlocked. */
 const held = new Set<DatabaseSync>();
 
 /**
  * Takes the lock.
- * @param file - The lock file; made when it does not exist. Nothing else may open it in this
- *   process, because closing any descriptor of a file drops the process's fcntl locks on it.
+ * @param file - The lock file; made when it does not exist.
+ * @param options - `isRenewed`: for a process in which other code may open that file.
  * @throws {WalrusError} DATA_DIR_LOCKED when it is held, naming the holder; DISK_FAILED when it
  *   cannot be used.
  */
-export function lockFile(file: string): DiskLock {
+export function lockFile(file: string, { isRenewed = false } = {}): DiskLock {
   const database = begin(file);
+  if (isOpenInOwner(file)) {
+    database.close();
+    throw lockedError(file);
+  }
   held.add(database);
   writeOwner(file);
+  // Windows ties a lock to its handle, so it cannot be lost there.
+  const stopRenewal = isRenewed && process.platform !== 'win32' ? keepRenewing(database) : null;
   return {
     release: () => {
       if (!held.delete(database)) return;
-      fs.rmSync(ownerFile(file), { force: true });
+      stopRenewal?.();
+      try {
+        fs.rmSync(ownerFile(file), { force: true });
+      } catch {
+        // As after a crash: the next owner replaces it.
+      }
       database.close();
     },
   };
+}
+
+/**
+ * SQLite only calls fcntl when its lock changes. During an unfinished query, a rollback goes down
+ * to a shared lock and no further, so there is no moment at which another process could get in.
+ */
+function keepRenewing(database: DatabaseSync): () => void {
+  const query = database.prepare('SELECT count(*) FROM sqlite_master');
+  query.iterate().next();
+  const timer = setInterval(() => {
+    try {
+      if (database.isTransaction) database.exec('ROLLBACK');
+      database.exec('BEGIN EXCLUSIVE');
+    } catch {
+      // Another process is trying the lock. If it gets in, the store notices and stops writing.
+    }
+  }, RENEWAL_MS);
+  timer.unref();
+  return () => {
+    clearInterval(timer);
+    query.get(); // ends the query, which this reference has kept from the garbage collector
+  };
+}
+
+/** A process that merely has the id of a dead owner does not have this very file open. */
+function isOpenInOwner(file: string): boolean {
+  const pid = readOwner(file)?.pid;
+  if (typeof pid !== 'number' || pid === process.pid) return false;
+  try {
+    const { dev, ino } = fs.statSync(file, { bigint: true });
+    return fs.readdirSync(`/proc/${pid}/fd`).some((name) => {
+      const open = fs.statSync(`/proc/${pid}/fd/${name}`, { bigint: true, throwIfNoEntry: false });
+      return open?.dev === dev && open.ino === ino;
+    });
+  } catch {
+    return false; // it has ended or is another user's, or this is not Linux
+  }
 }
 
 /**
@@ -70,17 +122,19 @@ function begin(file: string, { readOnly = false } = {}): DatabaseSync {
   } catch (cause) {
     if (database?.isOpen === true) database.close();
     if (!isBusy(cause)) throw diskError('lock', file, { cause });
-    throw new WalrusError(
-      'DATA_DIR_LOCKED',
-      `Cannot lock ${file}: ${describeOwner(file)} uses this data directory; ` +
-        'stop it first, or check the path',
-      { details: { file }, cause },
-    );
+    throw lockedError(file, cause);
   }
 }
 
+function lockedError(file: string, cause?: unknown): WalrusError {
+  const owner = readOwner(file);
+  const who = owner ? `process ${String(owner.pid)} on ${String(owner.host)}` : 'another process';
+  const message = `Cannot lock ${file}: ${who} uses this data directory; stop it first, or check the path`;
+  return new WalrusError('DATA_DIR_LOCKED', message, { details: { file }, cause });
+}
+
 /**
- * Loads SQLite without the warning that its API may change: only three of its calls are used, and
+ * Loads SQLite without the warning that its API may change: only a few of its calls are used, and
  * they are tested.
  */
 function loadSqlite(): typeof import('node:sqlite') {
@@ -117,14 +171,14 @@ function writeOwner(file: string): void {
   }
 }
 
-function describeOwner(file: string): string {
+function readOwner(file: string): { pid: unknown; host: unknown } | null {
   try {
     const owner: unknown = JSON.parse(fs.readFileSync(ownerFile(file), 'utf8'));
     if (typeof owner === 'object' && owner !== null && 'pid' in owner && 'host' in owner) {
-      return `process ${String(owner.pid)} on ${String(owner.host)}`;
+      return owner;
     }
   } catch {
     // Not there yet, or half written: the lock alone counts.
   }
-  return 'another process';
+  return null;
 }

@@ -3,6 +3,7 @@ import { installCrc32c, portableCrc32c } from '../../base/binary/crc32c.ts';
 import type { Crc32c } from '../../base/binary/crc32c.ts';
 import { messageOf } from '../../base/errors.ts';
 import type { Logger } from '../../base/system/log.ts';
+import { runtimeRequire } from '../../client/io/nativeModules.ts';
 
 /** The check value of RFC 3720. */
 const CHECK_INPUT = new TextEncoder().encode('123456789');
@@ -35,8 +36,8 @@ export async function installNativeCrc32c(
   }
 }
 
-/** Not a static import: on a platform without a binary the package throws while it is loaded. */
-async function loadNative(): Promise<Crc32c> {
-  const { crc32c } = await import('@node-rs/crc32');
-  return (bytes, seed) => crc32c(bytes, seed);
+/** Not an import: a bundler cannot include the binary, and some platforms have none. */
+function loadNative(): Promise<Crc32c> {
+  const { crc32c } = runtimeRequire()('@node-rs/crc32') as { crc32c: Crc32c };
+  return Promise.resolve((bytes, seed) => crc32c(bytes, seed));
 }

@@ -18,6 +18,7 @@ import { allowsDirectWrites, endDirectWrites, writeDirect } from './directWrite.
 import { diskError, guarded } from './diskErrors.ts';
 import { errnoOf } from './errno.ts';
 import { lockFile } from './fileLock.ts';
+import { canSyncDirectories, retryWhileBusy } from './windowsFiles.ts';
 
 const { O_CREAT, O_EXCL, O_NOATIME, O_RDONLY, O_RDWR } = fs.constants;
 
@@ -176,17 +177,19 @@ export class RealDisk implements Disk {
   readonly #root: string;
   /** Files are opened for reading only: for the source of an OverlayDisk. */
   readonly #isReadOnly: boolean;
+  readonly #renewsLocks: boolean;
 
   /**
    * Makes the directory, durably, when it does not exist, and sees to it that it can be used.
    * @param root - The data directory.
-   * @param options - `isPrepared`: another thread has done that.
+   * @param options - `isPrepared`: another thread has done that. `renewsLocks`: see `lockFile`.
    * @throws {WalrusError} INVALID_CONFIG when it cannot be a data directory; DISK_FULL or
    *   DISK_FAILED when it cannot be made for another reason.
    */
-  constructor(root: string, { isReadOnly = false, isPrepared = false } = {}) {
+  constructor(root: string, { isReadOnly = false, isPrepared = false, renewsLocks = false } = {}) {
     this.#root = path.resolve(root);
     this.#isReadOnly = isReadOnly;
+    this.#renewsLocks = renewsLocks;
     if (isReadOnly || isPrepared) return;
     makeDurably(this.#root);
     try {
@@ -243,14 +246,14 @@ export class RealDisk implements Disk {
     const source = this.#resolve(from);
     const target = this.#resolve(to);
     guarded('rename', source, () => {
-      fs.renameSync(source, target);
+      retryWhileBusy(() => fs.renameSync(source, target));
     });
   }
 
   remove(relative: string): void {
     const full = this.#resolve(relative);
     guarded('remove', full, () => {
-      fs.unlinkSync(full);
+      retryWhileBusy(() => fs.unlinkSync(full));
     });
   }
 
@@ -259,13 +262,14 @@ export class RealDisk implements Disk {
   }
 
   lock(relative: string): DiskLock {
-    return lockFile(this.#resolve(relative));
+    return lockFile(this.#resolve(relative), { isRenewed: this.#renewsLocks });
   }
 
   freeBytes(): number {
     return guarded('read the free space of', this.#root, () => {
-      const stats = fs.statfsSync(this.#root);
-      return stats.bavail * stats.bsize;
+      const stats: { bavail: number; bsize: number; frsize?: number } = fs.statfsSync(this.#root);
+      // On Docker Desktop's mounts, bsize is far above the unit. Older runtimes have no frsize.
+      return stats.bavail * (stats.frsize ?? stats.bsize);
     });
   }
 
@@ -328,7 +332,9 @@ function isKnownEmpty(full: string): boolean {
  */
 function makeDurably(full: string): void {
   const missing: string[] = [];
-  for (let at = full; !isDirectory(at); at = path.dirname(at)) missing.push(at);
+  // A missing drive is its own parent.
+  for (let at = full; at !== missing.at(-1) && !isDirectory(at); at = path.dirname(at))
+    missing.push(at);
   for (const directory of missing.reverse()) {
     try {
       fs.mkdirSync(directory);
@@ -349,6 +355,7 @@ function isDirectory(full: string): boolean {
 }
 
 function syncDirectoryAt(full: string): void {
+  if (!canSyncDirectories()) return;
   try {
     const fd = fs.openSync(full, 'r');
     try {

@@ -6,8 +6,9 @@ import { assertDefined } from '../../base/assert.ts';
 import type { Disk, DiskFile } from '../../base/system/disk.ts';
 import { bytesOfWrite } from '../../base/system/diskQueue.ts';
 import type { OpenOperation, WriteOperation } from '../../base/system/diskQueue.ts';
-import { takenBytesOf } from '../../base/system/operationRunner.ts';
+import { failureOf, syncInBackground, takenBytesOf } from '../../base/system/operationRunner.ts';
 import { isWalrusError, WalrusError } from '../../base/errors.ts';
+import { KIB } from '../../base/units.ts';
 import type { CommitTask } from './commitPlan.ts';
 import type { FreeSpace } from './freeSpace.ts';
 import {
@@ -44,6 +45,22 @@ export interface StagedBytes {
  */
 const NOT_LET: readonly unknown[] = ['EACCES', 'EPERM', 'EROFS', 'EMFILE', 'ENFILE'];
 
+/**
+ * The zeros of one write. Linux keeps them in one folio of the page cache, and walks through all of
+ * it for each small append and its sync.
+ */
+export const ZEROS = new Uint8Array(64 * KIB);
+
+/**
+ * On a disk that is shared with other programs, a block gets its space from the file system before
+ * it is used, and free space at the end of a file can be returned. Both block the caller's thread,
+ * so the queue must write on that thread too.
+ */
+export interface SharedDisk {
+  /** The most that all arenas may take. */
+  readonly limitBytes: number;
+}
+
 /** All arenas; the only code that opens, writes and reads their files. */
 export class ArenaSet {
   /** Null while the disk is being opened. */
@@ -53,6 +70,7 @@ export class ArenaSet {
   /** How much has been written into the page cache. */
   cachedWriteBytes = 0;
   readonly unreadable = new UnreadablePages();
+  readonly shared: SharedDisk | undefined;
   readonly #disk: Disk;
   readonly #space: FreeSpace;
   readonly #arenas = new Map<number, Arena>();
@@ -64,7 +82,8 @@ export class ArenaSet {
   /** Those of the replica that is being read. */
   #staged: readonly StagedBytes[] = [];
 
-  constructor(disk: Disk, space: FreeSpace) {
+  constructor(disk: Disk, space: FreeSpace, shared?: SharedDisk) {
+    this.shared = shared;
     this.#space = space;
     this.#disk = disk;
     for (const name of disk.list(STORAGE_DIRECTORY)) {
@@ -92,6 +111,7 @@ export class ArenaSet {
         sizeBytes,
       });
     } catch (error) {
+      if (this.shared) throw error; // there is no other copy, and the next attempt may work
       if (!isWalrusError(error, 'DISK_FAILED') || NOT_LET.includes(error.details['errno']))
         throw error;
       this.#lost.set(number, `the arena file cannot be opened (${error.message})`);
@@ -154,7 +174,8 @@ export class ArenaSet {
     if (number >= ARENAS_MAX) {
       throw new WalrusError('DISK_FULL', `Cannot make another arena: there are ${ARENAS_MAX}`);
     }
-    this.#create(number);
+    if (this.shared) this.#createNow(number);
+    else this.#create(number);
     return number * ARENA_BYTES;
   }
 
@@ -176,6 +197,53 @@ export class ArenaSet {
         this.#space.noteWritten(path);
       },
     });
+  }
+
+  #createNow(number: number): void {
+    const path = arenaPath(number);
+    if (!this.#disk.exists(path)) this.#disk.create(path).close();
+    this.#disk.syncDirectory(STORAGE_DIRECTORY);
+    this.#open(number);
+  }
+
+  /**
+   * Takes the space of an unwritten part of a block from the file system, by writing zeros. A file
+   * grows by whole chunks, so only those of earlier releases and of copies have holes.
+   * @throws {WalrusError} DISK_FULL, DISK_FAILED
+   */
+  preallocate(address: number, sizeBytes: number): void {
+    const arena = this.#arenaOf(address);
+    const file = assertDefined(arena.file, 'An arena of a shared disk has its file');
+    const start = address % ARENA_BYTES;
+    const end = start + sizeBytes;
+    const fileBytes = file.sizeBytes();
+    const fill = (from: number, to: number): void => {
+      this.#space.noteWritten(arena.path);
+      for (let at = from; at < to; at += ZEROS.length)
+        this.write(ZEROS.subarray(0, to - at), address - start + at);
+    };
+    if ((file.holeBytes?.() ?? 0) > 0) fill(start, Math.min(end, fileBytes));
+    if (end > fileBytes) fill(fileBytes, Math.ceil(end / CHUNK_BYTES) * CHUNK_BYTES);
+  }
+
+  /** Cuts these free chunks off the ends of their files, and returns those that remain. */
+  cutOff(freeChunks: readonly number[]): number[] {
+    const left = new Set(freeChunks);
+    for (const arena of this.#arenas.values()) {
+      const first = arena.number * ARENA_BYTES;
+      while (
+        arena.frontierChunks > 0 &&
+        left.delete(first + (arena.frontierChunks - 1) * CHUNK_BYTES)
+      )
+        arena.frontierChunks -= 1;
+      const sizeBytes = arena.frontierChunks * CHUNK_BYTES;
+      // A file that stays too long does no harm, and is cut the next time.
+      if (sizeBytes >= arena.sizeBytes || failureOf(() => arena.file?.truncate(sizeBytes)))
+        continue;
+      arena.sizeBytes = sizeBytes;
+      this.#space.noteWritten(arena.path);
+    }
+    return [...left];
   }
 
   /** Whether a chunk is still beyond its arena's frontier. */
@@ -206,6 +274,13 @@ export class ArenaSet {
   }
 
   #requireSpace(bytes: number): void {
+    let chunkCount = 0;
+    for (const { frontierChunks } of this.#arenas.values()) chunkCount += frontierChunks;
+    if (this.shared && chunkCount * CHUNK_BYTES + bytes > this.shared.limitBytes) {
+      const message =
+        'Cannot store more: the store has reached its maxSizeBytes; delete records, or raise it';
+      throw new WalrusError('DISK_FULL', message);
+    }
     const free = this.spareBytes();
     if (free >= bytes) return;
     const message =
@@ -214,7 +289,7 @@ export class ArenaSet {
     throw new WalrusError('DISK_FULL', message);
   }
 
-  /** Writes while the disk is being opened, blocking. `syncAll` follows. */
+  /** Writes outside a group, blocking. While the disk is being opened, `syncAll` follows. */
   write(bytes: Uint8Array, address: number): void {
     const arena = this.#arenaOf(address);
     const position = address % ARENA_BYTES;
@@ -311,6 +386,13 @@ export class ArenaSet {
   /** Makes everything durable, blocking. */
   syncAll(): void {
     for (const arena of this.#arenas.values()) arena.file?.sync();
+  }
+
+  /** The same without blocking. */
+  syncAllAsync(done: (error: WalrusError | null) => void): void {
+    const files = [...this.#arenas.values()].flatMap(({ file }) => file ?? []);
+    if (files.length === 0) done(null);
+    else syncInBackground(files, done);
   }
 
   close(): void {

@@ -20,7 +20,10 @@ interface Chunk {
   usedCount: number;
 }
 
-/** Allocates blocks by size class. The most recently freed ones are used first. */
+/**
+ * Allocates blocks by size class. The most recently freed ones are used first, but on a shared disk
+ * the lowest ones, so that the ends of the files become free.
+ */
 export class BlockAllocator {
   readonly #arenas: ArenaSet;
   readonly #chunks = new Map<number, Chunk>();
@@ -29,6 +32,10 @@ export class BlockAllocator {
   /** Chunks that this process has added, and of which nothing was freed yet. */
   readonly #newChunks = new Set<number>();
   #usedBytes = 0;
+  #pinCount = 0;
+  readonly #freedWhilePinned: { address: number; blockClass: number }[] = [];
+  /** The bytes of all blocks that this process has allocated. */
+  takenBytes = 0;
   /** Called when a chunk was taken, so that new ones can be prepared. */
   onChunkTaken: () => void = () => undefined;
 
@@ -89,12 +96,46 @@ export class BlockAllocator {
     const address =
       blockClass > CHUNK_CLASS ? this.#takeRun(blockClass) : this.#takeBlock(blockClass);
     this.#use(address, blockClass);
+    try {
+      if (this.#arenas.shared) this.#arenas.preallocate(address, blockBytes(blockClass));
+    } catch (error) {
+      this.#freeNow(address, blockClass);
+      throw error;
+    }
+    this.takenBytes += blockBytes(blockClass);
     return address;
+  }
+
+  /** Keeps the content of all blocks that are in use, until the returned function is called. */
+  pin(): () => void {
+    this.#pinCount += 1;
+    return () => {
+      this.#pinCount -= 1;
+      for (const { address, blockClass } of this.#freedWhilePinned.splice(0))
+        this.free(address, blockClass);
+    };
+  }
+
+  /** Returns free chunks to the file system, apart from the lowest `keptCount`. */
+  shrink(keptCount: number): void {
+    const free = this.#freeChunks.toSorted((a, b) => a - b);
+    assert(
+      free.every((address) => !this.#chunks.has(address)),
+      'A free chunk has no blocks',
+    );
+    this.#freeChunks = [...free.slice(0, keptCount), ...this.#arenas.cutOff(free.slice(keptCount))];
+  }
+
+  /** Puts the lowest addresses next in line. Returns whether a free chunk lies below the blocks. */
+  #preferLowest(freeBlocks: number[]): boolean {
+    for (const list of [freeBlocks, this.#freeChunks]) list.sort((a, b) => b - a);
+    return (this.#freeChunks.at(-1) ?? Infinity) < (freeBlocks.at(-1) ?? 0);
   }
 
   #takeBlock(blockClass: number): number {
     const free = assertDefined(this.#freeBlocks[blockClass], 'A block class must be known');
-    if (free.length === 0) {
+    const hasLowerChunk = this.#arenas.shared !== undefined && this.#preferLowest(free);
+    if (free.length === 0 || hasLowerChunk) {
       const chunk = this.#takeChunk();
       this.#chunkAt(chunk, blockClass);
       this.#addFreeBlocks(chunk, blockClass, new Set());
@@ -126,6 +167,11 @@ export class BlockAllocator {
   }
 
   free(address: number, blockClass: number): void {
+    if (this.#pinCount > 0) this.#freedWhilePinned.push({ address, blockClass });
+    else this.#freeNow(address, blockClass);
+  }
+
+  #freeNow(address: number, blockClass: number): void {
     const end = address + blockBytes(blockClass);
     for (let chunk = chunkOf(address); chunk < end; chunk += CHUNK_BYTES) {
       this.#freeIn(chunk, address, blockClass);

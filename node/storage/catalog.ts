@@ -186,10 +186,7 @@ export class Catalog {
 
   /** Replaces the file with one that only has the present state. */
   #planRewrite({ operations }: CommitPlan, replicas: Iterable<ReplicaRecord>): void {
-    const writer = new ByteWriter(64 * KIB);
-    for (const replica of replicas) writeReplica(writer, replica);
-    // The last record says that all before it is durable, which is true once the new name is.
-    writeCatalogRecord(writer, { kind: 'MARK', segmentId: 0 }, writer.length);
+    const writer = encodeCatalog(replicas);
     const fileBytes = Math.ceil(writer.length / GROWTH_BYTES) * GROWTH_BYTES;
     const bytes = new Uint8Array(fileBytes);
     bytes.set(writer.view());
@@ -286,6 +283,15 @@ export class Catalog {
     this.#rewriteAt = Math.max(REWRITE_BYTES_MIN, 2 * liveCount * RECORD_BYTES_TYPICAL);
     return state;
   }
+}
+
+/** The content of a new file with these replicas. */
+export function encodeCatalog(replicas: Iterable<ReplicaRecord>): ByteWriter {
+  const writer = new ByteWriter(64 * KIB);
+  for (const replica of replicas) writeReplica(writer, replica);
+  // The last record says that all before it is durable, which is true once the new name is.
+  writeCatalogRecord(writer, { kind: 'MARK', segmentId: 0 }, writer.length);
+  return writer;
 }
 
 function spareOperations(): DiskOperation[] {

@@ -4,6 +4,10 @@ import { batchSizeOf, validateBatch } from '../../protocol/recordBatch.ts';
 import { ARENA_BYTES, arenaPath } from './geometry.ts';
 import type { BlockRef } from './replicaRecord.ts';
 
+/** The log message about damage, and the end of its error's message. */
+export const DAMAGE_EVENT = 'A replica is damaged';
+export const DAMAGE_ADVICE = '; read it from another replica';
+
 export interface DamagedSpot {
   readonly segmentId: number;
   /** The first offset that cannot be read. */
@@ -30,7 +34,7 @@ export function damageError(spot: DamagedSpot): WalrusError {
   const position = (address % ARENA_BYTES) + spot.position;
   const message =
     `Segment ${spot.segmentId} is damaged at offset ${spot.offset} ` +
-    `(${file}, position ${position}): ${spot.problem}; read it from another replica`;
+    `(${file}, position ${position}): ${spot.problem}${DAMAGE_ADVICE}`;
   return new WalrusError('CORRUPT_SEGMENT', message, {
     details: { segmentId: spot.segmentId, offset: spot.offset, file, position },
   });

@@ -6,7 +6,6 @@
  * before it is reported, even if a sync failed in an earlier process.
  */
 import { assert, assertDefined } from '../../base/assert.ts';
-import type { Clock } from '../../base/system/clock.ts';
 import type { Disk, DiskLock } from '../../base/system/disk.ts';
 import type { DiskQueue } from '../../base/system/diskQueue.ts';
 import { runBlocking } from '../../base/system/operationRunner.ts';
@@ -16,9 +15,11 @@ import { segmentId, type SegmentId } from '../../base/units.ts';
 import { visitEach, type Sliced } from '../../base/scheduling/sliced.ts';
 import { ArenaSet } from './arenaSet.ts';
 import { BlockAllocator, claimBlocks } from './blockAllocator.ts';
-import { beginBoot, BootedDisk, type BootOptions } from './boot.ts';
+import { beginBoot, BootedDisk } from './boot.ts';
 import { Catalog, type CatalogState } from './catalog.ts';
 import { CommitPlan, type CommitTask } from './commitPlan.ts';
+import { DAMAGE_EVENT } from './damage.ts';
+import type { OpenStorageOptions } from './engineOptions.ts';
 import { FreeSpace } from './freeSpace.ts';
 import { InlineQueue } from './inlineQueue.ts';
 import { FramePeeker } from './framePeeker.ts';
@@ -37,12 +38,11 @@ import type { ReplicaRecord } from './replicaRecord.ts';
 import { SnapshotFiles } from './snapshotFiles.ts';
 import { NO_RESERVE, checkReserve, withReserve } from './spaceReserve.ts';
 import type { StorageContext } from './storageContext.ts';
-import { StreamWriter, type StreamRules } from './streamWriter.ts';
+import { StreamWriter } from './streamWriter.ts';
 import type { Superblock } from './superblock.ts';
 import type {
   CreateReplicaOptions,
   DiskHealth,
-  DiskIdentity,
   Rebuild,
   Replica,
   StorageEngine,
@@ -60,26 +60,6 @@ import { NumberStore } from './numberStore.ts';
 const CREATE_FREE_BYTES_MIN = BALLAST_BYTES / 2;
 /** How old the figures of free space get before a queue that is not inline measures again. */
 const SPACE_AGE_MS_MAX = 100;
-
-export interface OpenStorageOptions extends BootOptions {
-  readonly clock: Clock;
-  /**
-   * 'none' acknowledges data that is written but not synced, for benchmarks and data that may be
-   * lost.
-   */
-  readonly sync?: 'always' | 'none';
-  /** For a disk that other programs may fill: see `Catalog.keepSpare`. */
-  readonly isDiskShared?: boolean;
-  /** The engine closes it. Default: writes block the caller's thread. */
-  readonly queue?: DiskQueue;
-  /** Whether streams may bypass the page cache (streamWriter.ts). Default: false. */
-  readonly directWrites?: boolean | StreamRules;
-  /**
-   * Opens the disk even if its journal is damaged, and calls this. Replicas may then lack their
-   * last records without showing damage, so such a disk must not serve its cluster again.
-   */
-  readonly onJournalDamage?: (error: WalrusError) => void;
-}
 
 /**
  * Opens a formatted disk, recovers it and begins a boot: a new one when the last one is known to be
@@ -139,10 +119,10 @@ export class Engine implements StorageEngine {
     const { catalog, state } = Catalog.open(disk);
     this.#catalog = catalog;
     this.#queue = queue;
-    const ageMsMax = queue instanceof InlineQueue ? 0 : SPACE_AGE_MS_MAX;
+    const ageMsMax = queue instanceof InlineQueue || options.sharedDisk ? 0 : SPACE_AGE_MS_MAX;
     const space = new FreeSpace({ queue, clock, ageMsMax, onFailure });
     this.#space = space;
-    const arenas = new ArenaSet(disk, space);
+    const arenas = new ArenaSet(disk, space, options.sharedDisk);
     const allocator = new BlockAllocator(arenas, claimBlocks(arenas, state));
     const replicaRecords = (): Iterable<ReplicaRecord> => this.#records();
     this.#journalFile = new JournalFile({
@@ -199,14 +179,16 @@ export class Engine implements StorageEngine {
     if (this.#boot.hasJournal) replayJournal({ ...options, arenas, state });
     // The recovery may cut off bytes that a second replay would bring back.
     this.#journalFile.remove();
+    const provenTails = options.provenTails?.(state);
     for (const id of [...state.keys()].sort((a, b) => a - b)) {
       const record = assertDefined(state.get(id), 'A key has a value');
-      const replica = openReplica(this.#context, record, this.#sync === 'always', this.#logger);
+      const known = { isSynced: this.#sync === 'always', provenTail: provenTails?.get(id) ?? 0 };
+      const replica = openReplica(this.#context, record, known, this.#logger);
       this.#replicas.set(id, replica);
       if (replica.damage) this.#damaged.add(id);
     }
     this.#context.snapshotFiles.recover(state);
-    if (options.isDiskShared === true) this.#catalog.keepSpare(this.#disk);
+    if (options.sharedDisk) this.#catalog.keepSpare(this.#disk);
     this.#finishStart();
   }
 
@@ -240,7 +222,19 @@ export class Engine implements StorageEngine {
     if (isSynced) allocator.onChunkTaken = () => this.#prewriter.wake();
   }
 
-  get identity(): DiskIdentity {
+  /** For the embedded store only, which salvages, copies and shrinks its own files. */
+  get parts(): Pick<StorageContext, 'arenas' | 'allocator' | 'commit' | 'runs'> {
+    return this.#context;
+  }
+
+  /** As `BlockAllocator.shrink`. Returns false if it has to be tried again later. */
+  shrink(keptCount: number): boolean {
+    if (!this.#prewriter.restart()) return false;
+    this.#context.allocator.shrink(Math.max(keptCount, this.#prewriter.wantedCount));
+    return true;
+  }
+
+  get identity(): Superblock {
     return this.#boot.superblock;
   }
 
@@ -358,7 +352,7 @@ export class Engine implements StorageEngine {
   #onDamage(id: number): void {
     this.#damaged.add(id);
     const problem = this.#replicas.get(id)?.damage?.message ?? '';
-    this.#logger.log('error', 'A replica is damaged', { problem });
+    this.#logger.log('error', DAMAGE_EVENT, { problem });
     this.#damageListener(segmentId(id));
   }
 

@@ -1,4 +1,4 @@
-/** A `DiskQueue` on the caller's thread, for the embedded engine and tools. Writes block. */
+/** A `DiskQueue` on the caller's thread, for tools and tests. Writes block. */
 import type { WalrusError } from '../../base/errors.ts';
 import type { Clock } from '../../base/system/clock.ts';
 import type { Disk } from '../../base/system/disk.ts';

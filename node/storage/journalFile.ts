@@ -25,6 +25,8 @@ export interface JournalFileOptions {
   readonly disk: Disk;
   readonly queue: DiskQueue;
   readonly clock: Clock;
+  /** For a timer that should not keep the process alive. Default: `clock`. */
+  readonly idleClock?: Clock;
   readonly random: Random;
   /** Free space that is neither reserved nor promised to blocks. */
   readonly spareBytes: () => number;
@@ -103,7 +105,8 @@ export class JournalFile {
 
   #retryLater(): void {
     if (this.#isClosed) return;
-    this.#retry = this.#options.clock.setTimer(NO_SPACE_RETRY_MS, () => (this.#isBegun = false));
+    const { clock, idleClock = clock } = this.#options;
+    this.#retry = idleClock.setTimer(NO_SPACE_RETRY_MS, () => (this.#isBegun = false));
   }
 
   /**

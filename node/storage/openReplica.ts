@@ -1,5 +1,6 @@
 /** Turns a record of the catalog into a replica, while its disk is being opened. */
 import type { Logger } from '../../base/system/log.ts';
+import { DAMAGE_EVENT } from './damage.ts';
 import { recoverLog } from './recovery.ts';
 import { StoredReplica } from './replica.ts';
 import { ReplicaLog } from './replicaLog.ts';
@@ -10,18 +11,18 @@ import type { StorageContext } from './storageContext.ts';
 export function openReplica(
   context: StorageContext,
   record: ReplicaRecord,
-  isSynced: boolean,
+  { isSynced, provenTail }: { readonly isSynced: boolean; readonly provenTail: number },
   logger: Logger,
 ): StoredReplica {
   const { commit, catalog, allocator } = context;
   const log = new ReplicaLog(context, record);
-  const result = recoverLog(context, log, { rewrites: isSynced });
+  const result = recoverLog(context, log, { rewrites: isSynced, provenTail });
   log.restIndex();
   const replica = new StoredReplica(context, log);
   replica.damage = result.damage;
   const { segmentId } = record;
   if (result.damage) {
-    logger.log('error', 'A replica is damaged', { problem: result.damage.message });
+    logger.log('error', DAMAGE_EVENT, { problem: result.damage.message });
   } else if (result.isTorn) {
     logger.log('info', 'A torn write was cut off', { segmentId, tail: log.tail });
   }

@@ -9,7 +9,7 @@
 import type { Clock, Timer } from '../../base/system/clock.ts';
 import { isWalrusError } from '../../base/errors.ts';
 import { KIB } from '../../base/units.ts';
-import type { ArenaSet } from './arenaSet.ts';
+import { ZEROS, type ArenaSet } from './arenaSet.ts';
 import type { BlockAllocator } from './blockAllocator.ts';
 import type { CommitTask } from './commitPlan.ts';
 import { CHUNK_BYTES, FRESH_CHUNKS } from './geometry.ts';
@@ -26,11 +26,6 @@ const LARGE_GROUP_REST_MS = 50;
 /** Between the requests of a busy producer, nothing may be pending for this long. */
 const SHARED_SYNC_REST_MS = 500;
 const CHUNKS_AHEAD_MAX = 16;
-/**
- * The zeros of one write. Linux keeps them in one folio of the page cache, and walks through all of
- * it for each small append and its sync.
- */
-const ZEROS = new Uint8Array(64 * KIB);
 
 export interface PrewriterOptions {
   readonly arenas: ArenaSet;
@@ -91,11 +86,20 @@ export class Prewriter {
     this.#timer?.cancel();
   }
 
+  /** Gives up its unfinished chunk, before a frontier moves back. False during a write. */
+  restart(): boolean {
+    if (!this.#isBusy) this.#chunk = -1;
+    return !this.#isBusy;
+  }
+
+  /** How many free chunks it keeps ready. */
+  get wantedCount(): number {
+    const quarter = Math.ceil(this.#options.allocator.usedBytes / CHUNK_BYTES / 4);
+    return Math.min(CHUNKS_AHEAD_MAX, Math.max(FRESH_CHUNKS, quarter));
+  }
+
   #isNeeded(): boolean {
-    const { allocator } = this.#options;
-    const quarter = Math.ceil(allocator.usedBytes / CHUNK_BYTES / 4);
-    const wanted = Math.min(CHUNKS_AHEAD_MAX, Math.max(FRESH_CHUNKS, quarter));
-    return allocator.freeChunkCount < wanted;
+    return this.#options.allocator.freeChunkCount < this.wantedCount;
   }
 
   #slice(): void {
@@ -106,8 +110,8 @@ export class Prewriter {
         this.#done = 0;
       }
     } catch (error) {
-      // The append that needs the space reports a full disk. This preparation can wait.
-      if (isWalrusError(error, 'DISK_FULL')) return;
+      // The append that needs the space reports the problem. This preparation can wait.
+      if (isWalrusError(error, 'DISK_FULL', 'DISK_FAILED')) return;
       throw error;
     }
     const start = this.#chunk + this.#done;

@@ -64,6 +64,8 @@ interface Walk {
 export interface RecoverOptions {
   /** Whether unproven data is written again, for the sync that follows. */
   readonly rewrites: boolean;
+  /** An offset up to which the log is known from elsewhere to have been durable. */
+  readonly provenTail: number;
 }
 
 /**
@@ -91,6 +93,7 @@ export function recoverLog(tools: Tools, log: ReplicaLog, options: RecoverOption
   const lost = blocks[missing];
   if (lost) return damagedResult(walk, missing, tools.arenas.whyLost(lost.address));
   if (walk.proven > goodPlace(walk)) return damagedResult(walk, -1, GONE);
+  if (options.provenTail > log.tail) return damagedResult(walk, -1, GONE);
   const problem = options.rewrites ? rewriteUnproven(tools, walk) : null;
   if (problem !== null) return unreadableResult(walk, problem);
   return cutOff(tools, walk, rest);

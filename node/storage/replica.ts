@@ -139,22 +139,18 @@ export class StoredReplica implements Replica {
   /**
    * Takes the space for a batch that this process is still building.
    * @returns the size up to which `appendReserved` accepts it
-   * @throws {WalrusError} DISK_FULL, DISK_FAILED, CORRUPT_SEGMENT
+   * @throws {WalrusError} DISK_FULL, DISK_FAILED
    */
   reserve(batchBytes: number): number {
     this.#checkExists();
-    const problem = this.damage ?? this.#context.commit.problem;
+    const { problem } = this.#context.commit;
     if (problem) throw problem;
     this.log.reserve(batchBytes);
     return this.log.reservedBytes;
   }
 
-  /**
-   * Appends that batch at the tail, without checking it again.
-   * @throws {WalrusError} CORRUPT_SEGMENT if a read has found damage since
-   */
+  /** Appends that batch at the tail, without checking it again. */
   appendReserved(batch: Uint8Array): void {
-    if (this.damage) throw this.damage;
     assert(batch.length <= this.log.reservedBytes, 'A batch stays within its reservation');
     this.log.push(batch);
   }

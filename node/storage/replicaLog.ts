@@ -327,6 +327,11 @@ export class ReplicaLog implements CommitMember {
     plan.operations.push(this.#context.arenas.writeOf([mark], last.address + MARK_START));
   }
 
+  /** Releases the written runs that it keeps for readers. */
+  dropKept(): void {
+    this.#staging?.dropKept();
+  }
+
   /** Drops what is staged, because the replica is deleted. */
   discard(): void {
     if (this.#isHolder) this.#context.journal.releaseDeleted(this);

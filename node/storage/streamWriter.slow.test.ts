@@ -7,7 +7,7 @@ import { testSeeds } from '../../base/testing/seeds.ts';
 import { KIB, MIB, offset } from '../../base/units.ts';
 import { splitBatches } from '../../protocol/recordBatch.ts';
 import { type DeviceReads, Loading } from './deviceReads.ts';
-import type { OpenStorageOptions } from './engine.ts';
+import type { OpenStorageOptions } from './engineOptions.ts';
 import { CHUNK_BYTES } from './geometry.ts';
 import { makeBatch } from './testing/batches.ts';
 import { SlowCache } from './testing/slowCache.ts';

@@ -25,11 +25,18 @@ export class SyncPolicy {
 
   /** Whether to block for a group with this many appends, bytes and files to sync. */
   blocks(appendCount: number, bytes: number, fileCount: number): boolean {
+    return (
+      this.mayBlock() && appendCount === 1 && bytes <= LONE_APPEND_BYTES_MAX && fileCount === 1
+    );
+  }
+
+  /** Whether recent syncs were fast enough to block for the next group. Call it once per group. */
+  mayBlock(): boolean {
     if (this.#backgroundGroupsLeft > 0) {
       this.#backgroundGroupsLeft -= 1;
       return false;
     }
-    return appendCount === 1 && bytes <= LONE_APPEND_BYTES_MAX && fileCount === 1;
+    return true;
   }
 
   /** Learns from a blocking sync. */

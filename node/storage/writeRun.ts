@@ -48,6 +48,11 @@ export class RunPool {
     this.#freeBytes += buffer.length;
   }
 
+  /** Leaves all free buffers to the garbage collector. */
+  clear(): void {
+    this.#drop(this.#freeBytes);
+  }
+
   #drop(sizeBytes: number): void {
     const keptBytes = this.#freeBytes - sizeBytes;
     for (const free of this.#free) {

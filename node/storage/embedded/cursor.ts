@@ -1,30 +1,40 @@
 /** A named reader of an embedded topic, whose committed offset survives restarts. */
 import { checkArgument, wholeNumber } from '../../../base/arguments.ts';
-import { isWalrusError, WalrusError } from '../../../base/errors.ts';
-import { MIB, offset, type Offset } from '../../../base/units.ts';
-import type { CursorState, Note } from './directory.ts';
+import { WalrusError } from '../../../base/errors.ts';
+import { offset, type Offset } from '../../../base/units.ts';
+import { Consumer, type ConsumeHandler, type ConsumeOptions } from './consumer.ts';
+import type { CursorNote } from './directory.ts';
+import { Followers } from './followers.ts';
 import { RecordReader, signalOf, type EmbeddedRecord, type WaitOptions } from './reader.ts';
 import type { TopicHost } from './topicHost.ts';
 import type { TopicLog } from './topicLog.ts';
 
 const COUNT = wholeNumber(1);
-/** A `read()` ends once its keys and values have this size. */
-const READ_BYTES_MAX = 16 * MIB;
 
 export class EmbeddedCursor implements AsyncIterable<EmbeddedRecord> {
   readonly name: string;
   readonly #host: TopicHost;
   readonly #log: TopicLog;
-  readonly #note: Note<CursorState>;
+  readonly #note: CursorNote;
   readonly #reader: RecordReader;
+  readonly #followers: Followers;
+  /** That of a running `consume()`. It is separate, so no other reader can take its records. */
+  #consumerReader: RecordReader | null = null;
 
   /** For its topic only. */
-  constructor(host: TopicHost, log: TopicLog, note: Note<CursorState>) {
+  constructor(host: TopicHost, log: TopicLog, note: CursorNote) {
     this.name = note.state.cursor;
     this.#host = host;
     this.#log = log;
     this.#note = note;
-    this.#reader = new RecordReader(host, log, offset(note.state.offset));
+    this.#reader = this.#newReader();
+    this.#followers = new Followers(this.#reader, log);
+  }
+
+  #newReader(): RecordReader {
+    const reader = new RecordReader(this.#host, this.#log, this.committedOffset);
+    reader.onRead = () => this.#host.upkeep.touch(reader);
+    return reader;
   }
 
   /** The offset of the next record to read. After a restart, it is the committed offset. */
@@ -34,7 +44,7 @@ export class EmbeddedCursor implements AsyncIterable<EmbeddedRecord> {
 
   /** As of the last `commit()`, which is durable once its promise resolves. */
   get committedOffset(): Offset {
-    return offset(this.#note.state.offset);
+    return offset((this.#note.pending ?? this.#note.state).offset);
   }
 
   /** How many durable records the topic has from the committed offset on. */
@@ -54,19 +64,34 @@ export class EmbeddedCursor implements AsyncIterable<EmbeddedRecord> {
   /** Returns the next records, up to about 16 MiB, and moves past them. Throws as `peek()`. */
   read(maxRecords = 1000): EmbeddedRecord[] {
     checkArgument('The maxRecords of read()', maxRecords, COUNT);
-    const records: EmbeddedRecord[] = [];
-    try {
-      for (let bytes = 0; records.length < maxRecords && bytes < READ_BYTES_MAX;) {
-        const record = this.#reader.next();
-        if (record === null) break;
-        records.push(record);
-        bytes += (record.key?.length ?? 0) + (record.value?.length ?? 0);
-      }
-    } catch (error) {
-      // The position is past these records, so they must be returned. The next call throws.
-      if (records.length === 0 || !isWalrusError(error)) throw error;
+    return this.#reader.nextList(maxRecords);
+  }
+
+  /**
+   * Passes lists of records to a handler, from the committed offset on, and commits each list once
+   * the handler has finished. After a failure, it retries with a growing delay. Resolves after the
+   * signal or `close()`.
+   * @throws {WalrusError} CORRUPT_SEGMENT and OFFSET_OUT_OF_RANGE without `onLoss`; CONFLICT if the
+   *   cursor is being consumed already; DISK_FAILED
+   */
+  async consume(handler: ConsumeHandler, options: ConsumeOptions = {}): Promise<void> {
+    this.#reader.checkUsable();
+    if (this.#consumerReader) {
+      const message = `Cannot consume the cursor "${this.name}" twice at once: abort the first call and await it`;
+      throw new WalrusError('CONFLICT', message);
     }
-    return records;
+    const reader = this.#newReader();
+    this.#consumerReader = reader;
+    try {
+      await new Consumer(
+        this.#host,
+        { cursor: this, reader, log: this.#log },
+        handler,
+        options,
+      ).run();
+    } finally {
+      this.#consumerReader = null;
+    }
   }
 
   /**
@@ -79,7 +104,7 @@ export class EmbeddedCursor implements AsyncIterable<EmbeddedRecord> {
 
   /** Reads and waits for records until the signal or `close()`. It commits nothing. */
   follow(options: WaitOptions = {}): AsyncGenerator<EmbeddedRecord, void, undefined> {
-    return this.#reader.follow(signalOf('follow()', options));
+    return this.#followers.add(signalOf('follow()', options));
   }
 
   [Symbol.asyncIterator](): AsyncGenerator<EmbeddedRecord, void, undefined> {
@@ -92,12 +117,13 @@ export class EmbeddedCursor implements AsyncIterable<EmbeddedRecord> {
     checkDurable(this.#log, 'seek()', to);
     this.#log.checkKept(to);
     this.#reader.seek(offset(to));
+    this.#followers.onSeek();
     this.#log.wake();
   }
 
   /**
    * Records that everything before an offset is done. The position moves forward to it, if it is
-   * behind.
+   * behind. The commit is stored only after all writes that were accepted before it.
    * @param next - The offset at which to continue after a restart. Default: the position.
    * @returns the promise of this turn's appends.
    * @throws {WalrusError} OFFSET_OUT_OF_RANGE beyond the durable records, DISK_FAILED
@@ -106,14 +132,23 @@ export class EmbeddedCursor implements AsyncIterable<EmbeddedRecord> {
     this.#reader.checkUsable();
     checkDurable(this.#log, 'commit()', next);
     this.#host.change(this.#log);
-    this.#host.directory.update(this.#note, { offset: next });
     if (next > this.position) this.#reader.seek(offset(next));
-    return this.#host.changed();
+    const note = this.#note;
+    // A late commit must not go back to records that an earlier one has let retention delete.
+    const commit = {
+      offset: Math.max(next, Math.min(this.committedOffset, this.#log.startOffset)),
+    };
+    note.pending = commit;
+    return this.#host.afterWrites(() => {
+      if (note.pending === commit) note.pending = null;
+      this.#log.commit(note, commit.offset);
+    });
   }
 
   /** For its topic only. */
   discard(): void {
     this.#reader.ended = new WalrusError('CONFLICT', `The cursor "${this.name}" has been deleted`);
+    if (this.#consumerReader) this.#consumerReader.ended = this.#reader.ended;
     this.#log.wake();
   }
 }

@@ -15,13 +15,13 @@ import type { CreateReplicaOptions } from '../types.ts';
 import type { EmbeddedRetention } from './retention.ts';
 
 /** There are no other writers, so the token has nothing to distinguish. */
-const EMBEDDED_TOKEN = '0'.repeat(32);
+export const EMBEDDED_TOKEN = '0'.repeat(32);
 const NOTE_TAG = Uint8Array.of(0xff);
 
 export interface TopicState {
   readonly topic: string;
   readonly startOffset?: number;
-  /** The segments below it were complete and synced, so a gap there is damage. */
+  /** The records below it were synced, so a gap there is damage. */
   readonly sealedOffset?: number;
   readonly retention?: EmbeddedRetention;
   /** Its deletion has begun. */
@@ -40,17 +40,33 @@ export interface Note<State> {
   replica: StoredReplica | null;
 }
 
+export interface CursorNote extends Note<CursorState> {
+  /** The last commit, while it waits for the writes that were made before it. */
+  pending?: { readonly offset: number } | null;
+}
+
 /** All that a store has of one topic. */
 export interface TopicEntry {
   readonly note: Note<TopicState>;
   /** The oldest first. */
   readonly segments: StoredReplica[];
-  readonly cursors: Map<string, Note<CursorState>>;
+  readonly cursors: Map<string, CursorNote>;
+}
+
+export function encodeNote(state: unknown): Uint8Array {
+  return concatBytes([NOTE_TAG, encodeUtf8(JSON.stringify(state))]);
+}
+
+/** Returns the state of a note, or the topic of a segment. */
+export function decodeLabel(bytes: Uint8Array): TopicState | CursorState | string {
+  if (bytes[0] !== NOTE_TAG[0]) return decodeUtf8(bytes);
+  return JSON.parse(decodeUtf8(bytes.subarray(1))) as TopicState | CursorState;
 }
 
 export class Directory {
   /** By name. */
   readonly topics = new Map<string, TopicEntry>();
+  onDeletion: () => void = () => undefined;
   readonly #engine: Engine;
   readonly #changed = new Set<Note<unknown>>();
   #lastId = 0;
@@ -67,12 +83,11 @@ export class Directory {
   }
 
   #load(replica: StoredReplica): void {
-    const bytes = replica.producerSnapshot;
-    if (bytes[0] !== NOTE_TAG[0]) {
-      this.#entryOf(decodeUtf8(bytes)).segments.push(replica);
+    const state = decodeLabel(replica.producerSnapshot);
+    if (typeof state === 'string') {
+      this.#entryOf(state).segments.push(replica);
       return;
     }
-    const state = JSON.parse(decodeUtf8(bytes.subarray(1))) as TopicState | CursorState;
     const entry = this.#entryOf(state.topic);
     if ('cursor' in state) entry.cursors.set(state.cursor, { state, replica });
     else Object.assign(entry.note, { state, replica });
@@ -109,7 +124,7 @@ export class Directory {
   writeNotes(): void {
     if (this.#changed.size === 0) return;
     for (const note of this.#changed) {
-      const bytes = concatBytes([NOTE_TAG, encodeUtf8(JSON.stringify(note.state))]);
+      const bytes = encodeNote(note.state);
       if (note.replica) note.replica.replaceSnapshot(bytes);
       else note.replica = this.#add(bytes, offset(0));
     }
@@ -117,6 +132,7 @@ export class Directory {
   }
 
   deleteSegments(segments: readonly StoredReplica[]): void {
+    this.onDeletion();
     this.writeNotes();
     for (const segment of segments) this.#engine.deleteReplica(segment.segmentId);
   }

@@ -1,12 +1,13 @@
 import { expect, test } from '@jest/globals';
 import { allFound, runTrials, type TrialBugs } from '../../../base/testing/plantedTrials.ts';
+import { FORWARDING_TRIALS } from '../testing/forwardingTrials.ts';
 import { EMBEDDED_TRIALS } from '../testing/embeddedTrials.ts';
 
 const FOLDER = 'node/storage/embedded';
 
 const BUGS: TrialBugs = {
   GapKept: {
-    file: `${FOLDER}/topicLog.ts`,
+    file: `${FOLDER}/topicRecovery.ts`,
     find: 'gap >= 0',
     replace: 'false',
     trial: 'the store',
@@ -19,7 +20,7 @@ const BUGS: TrialBugs = {
   },
   FastestCursorDecides: {
     file: `${FOLDER}/topicLog.ts`,
-    find: 'Math.min(slowest, state.offset)',
+    find: 'Math.min(slowest, state.offset, (pending ?? state).offset)',
     replace: 'state.offset',
     trial: 'the store',
   },
@@ -35,9 +36,50 @@ const BUGS: TrialBugs = {
     replace: 'null',
     trial: 'a deletion',
   },
+  CommitPassesWrite: {
+    file: `${FOLDER}/turns.ts`,
+    find: 'this.#engine.pendingBytes + this.#openBytes + this.#waitingCommitCount > 0',
+    replace: 'this.#openBytes > 0',
+    trial: 'no commit',
+  },
+  FailedRecordsCommitted: {
+    file: `${FOLDER}/consumer.ts`,
+    find: '(await this.#handle(records))',
+    replace: '(await this.#handle(records), true)',
+    trial: 'every acknowledged',
+  },
+  EndsIgnored: {
+    file: `${FOLDER}/topicRecovery.ts`,
+    find: 'this.#ends.find(name, record.segmentId)',
+    replace: 'undefined',
+    trial: 'every acknowledged',
+  },
+  CatalogNotRepaired: {
+    file: `${FOLDER}/storeFiles.ts`,
+    find: 'repairCatalog(disk, newest)',
+    replace: 'false',
+    trial: 'every acknowledged',
+  },
+  GapNotReported: {
+    file: `${FOLDER}/segmentReads.ts`,
+    find: 'frame.baseOffset > nextOffset',
+    replace: 'false',
+    trial: 'every acknowledged',
+  },
+  EndedReaderWaits: {
+    file: `${FOLDER}/followers.ts`,
+    find: '!state.isEnded',
+    replace: 'true',
+    trial: 'every acknowledged',
+  },
 };
 
 test('the embedded engine keeps its rules, and every planted bug is found', async () => {
-  const modules = { EMBEDDED_TRIALS: 'node/storage/testing/embeddedTrials.ts' };
-  expect(await runTrials(modules, BUGS)).toEqual(allFound(EMBEDDED_TRIALS, BUGS));
+  const modules = {
+    EMBEDDED_TRIALS: 'node/storage/testing/embeddedTrials.ts',
+    FORWARDING_TRIALS: 'node/storage/testing/forwardingTrials.ts',
+  };
+  expect(await runTrials(modules, BUGS)).toEqual(
+    allFound({ ...EMBEDDED_TRIALS, ...FORWARDING_TRIALS }, BUGS),
+  );
 }, 600_000);

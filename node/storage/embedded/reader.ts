@@ -1,7 +1,8 @@
 /** Reads the durable records of an embedded topic one after the other, and waits for more. */
 import { checkOptions, type Kind, type OptionsOf } from '../../../base/arguments.ts';
-import type { WalrusError } from '../../../base/errors.ts';
-import { KIB, type Offset } from '../../../base/units.ts';
+import { assert } from '../../../base/assert.ts';
+import { isWalrusError, type WalrusError } from '../../../base/errors.ts';
+import { KIB, MIB, type Offset } from '../../../base/units.ts';
 import { batchSizeOf } from '../../../protocol/recordBatch.ts';
 import type { RecordHeader } from '../../../protocol/recordBatchBuilder.ts';
 import { RecordIterator } from '../../../protocol/recordIterator.ts';
@@ -11,6 +12,8 @@ import type { TopicLog } from './topicLog.ts';
 const READ_BYTES = 256 * KIB;
 /** After this many reads without a wait, a follower lets timers, signals and commits run. */
 const READS_PER_TURN_MAX = 8;
+/** A list of records ends once its keys and values have this size. */
+const LIST_BYTES_MAX = 16 * MIB;
 const NO_HEADERS: readonly EmbeddedHeader[] = [];
 const NO_BYTES: Buffer = Buffer.alloc(0);
 
@@ -35,7 +38,7 @@ export interface WaitOptions {
   readonly signal?: AbortSignal;
 }
 
-const SIGNAL: Kind = {
+export const SIGNAL: Kind = {
   wanted: 'an AbortSignal',
   accepts: (value) => typeof value === 'object' && value !== null && 'aborted' in value,
 };
@@ -59,6 +62,8 @@ export class RecordReader {
   position: Offset;
   /** Set when its cursor is deleted. */
   ended: WalrusError | null = null;
+  /** Called when it has taken a new buffer. */
+  onRead: (() => void) | null = null;
   readonly #host: ReaderHost;
   readonly #log: TopicLog;
   /** The batches that were read last, the offset after them, and where the next one begins. */
@@ -101,7 +106,29 @@ export class RecordReader {
     const record = this.peek();
     this.#peeked = null;
     if (record) this.position = (record.offset + 1) as Offset;
+    if (this.position === this.#bytesEnd) this.releaseBuffers();
     return record;
+  }
+
+  /** The next records, up to the durable end or a record that cannot be read. */
+  nextList(maxRecords: number): EmbeddedRecord[] {
+    const records: EmbeddedRecord[] = [];
+    try {
+      for (let bytes = 0; records.length < maxRecords && bytes < LIST_BYTES_MAX;) {
+        const record = this.next();
+        if (record === null) break;
+        records.push(record);
+        bytes += (record.key?.length ?? 0) + (record.value?.length ?? 0);
+      }
+    } catch (error) {
+      // The position is past these records, so they must be returned. The next call throws.
+      if (records.length === 0 || !isWalrusError(error)) throw error;
+    }
+    return records;
+  }
+
+  releaseBuffers(): void {
+    this.seek(this.position);
   }
 
   #decodeNext(): EmbeddedRecord | null {
@@ -121,36 +148,43 @@ export class RecordReader {
   }
 
   #read(): void {
-    const { bytes, nextOffset } = this.#log.read(this.position, READ_BYTES);
+    const { bytes, nextOffset } = this.#log.reads.read(this.position, READ_BYTES);
+    assert(nextOffset > this.position, 'A durable record is read, or named in an error');
     this.#bytes = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length); // so its views are Buffers too
     this.#bytesEnd = nextOffset;
     this.#batchStart = 0;
     this.#readCount += 1;
+    this.onRead?.();
   }
 
   /** Resolves with true once there is a record, and with false after the signal or `close()`. */
   async wait(signal: AbortSignal | undefined): Promise<boolean> {
-    if (this.#readCount >= READS_PER_TURN_MAX) {
-      this.#readCount = 0;
-      await this.#host.nextTurn();
-    }
-    while (!this.#isOver(signal)) {
+    if (this.isTurnUsedUp) await this.nextTurn();
+    while (!this.isOver(signal)) {
       if (this.peek()) return true;
-      this.#host.checkHealthy();
-      await this.#log.changed(signal);
+      await this.changed(signal);
     }
     return false;
   }
 
-  async *follow(signal: AbortSignal | undefined): AsyncGenerator<EmbeddedRecord, void, undefined> {
-    while (!this.#isOver(signal)) {
-      const record = this.#readCount < READS_PER_TURN_MAX ? this.next() : null;
-      if (record) yield record;
-      else await this.wait(signal);
-    }
+  /** Resolves when it is worth looking again. @throws {WalrusError} if no record can follow */
+  changed(signal: AbortSignal | undefined): Promise<void> {
+    this.checkUsable();
+    this.#host.checkHealthy();
+    return this.#log.changed(signal);
   }
 
-  #isOver(signal: AbortSignal | undefined): boolean {
+  nextTurn(): Promise<void> {
+    this.#readCount = 0;
+    return this.#host.nextTurn();
+  }
+
+  /** Whether it has read so much that it should await `nextTurn`. */
+  get isTurnUsedUp(): boolean {
+    return this.#readCount >= READS_PER_TURN_MAX;
+  }
+
+  isOver(signal: AbortSignal | undefined): boolean {
     return signal?.aborted === true || this.#log.ended?.code === 'SHUTTING_DOWN';
   }
 }

@@ -121,6 +121,7 @@ test.each(['signal', 'close', 'deletion', 'failure'])(
       [topic.follow(0, { signal }), topic.cursor('c').follow({ signal })].map(follow),
     );
     for (const value of ['a', 'b']) await settle(topic.write(value));
+    clock.advance(1000); // until the buffers are released
     expect([kept.map(({ value }) => String(value)).join(''), clock.timerCount]).toEqual([
       'aabb',
       0,

@@ -25,6 +25,7 @@ import {
 } from './arguments.ts';
 import type { EmbeddedInput, EmbeddedNewRecord } from './arguments.ts';
 import { EmbeddedCursor, OFFSET, checkDurable } from './cursor.ts';
+import { Followers } from './followers.ts';
 import { RecordReader, signalOf, type EmbeddedRecord, type WaitOptions } from './reader.ts';
 import { checkRetention, type EmbeddedRetention } from './retention.ts';
 import type { TopicHost } from './topicHost.ts';
@@ -33,7 +34,7 @@ import { TopicWriter, sizeOf } from './writer.ts';
 
 const MAX_BYTES = number(0, Infinity);
 const TIME = number(-Infinity, Infinity);
-const DISK_ERRORS: readonly string[] = ['DISK_FULL', 'DISK_FAILED', 'CORRUPT_SEGMENT'];
+const DISK_ERRORS: readonly string[] = ['DISK_FULL', 'DISK_FAILED'];
 /** A bulk load waits for the disk after this much. A record counts at least as the second. */
 const LOAD_STEP_BYTES = 4 * MIB;
 const LOAD_RECORD_BYTES_MIN = 256;
@@ -235,7 +236,7 @@ export class EmbeddedTopic {
     checkArgument('The offset of read()', from, OFFSET);
     checkArgument('The maxBytes of read()', maxBytes, MAX_BYTES);
     this.#log.checkUsable();
-    return this.#log.readAcross(offset(from), maxBytes);
+    return this.#log.reads.readAcross(offset(from), maxBytes);
   }
 
   /**
@@ -251,7 +252,8 @@ export class EmbeddedTopic {
     from: Offset | number = this.startOffset,
     options: WaitOptions = {},
   ): AsyncGenerator<EmbeddedRecord, void, undefined> {
-    return this.#readerAt('follow()', from).follow(signalOf('follow()', options));
+    const followers = new Followers(this.#readerAt('follow()', from), this.#log);
+    return followers.add(signalOf('follow()', options));
   }
 
   #readerAt(call: string, from: number): RecordReader {
@@ -266,7 +268,7 @@ export class EmbeddedTopic {
   offsetAt(timestampMs: number): Offset | null {
     checkArgument('The time of offsetAt()', timestampMs, TIME);
     this.#log.checkUsable();
-    return this.#log.findByTime(timestampMs);
+    return this.#log.reads.findByTime(timestampMs);
   }
 
   /** Returns the cursor with this name, and creates it if it does not exist. */

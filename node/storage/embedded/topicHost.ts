@@ -1,5 +1,6 @@
 /** What the parts of an embedded topic need from their store. */
 import type { WalrusError } from '../../../base/errors.ts';
+import type { ConsumerHost } from './consumer.ts';
 import type { ReaderHost } from './reader.ts';
 import type { LogHost, TopicLog } from './topicLog.ts';
 
@@ -9,7 +10,7 @@ export interface Sealable {
   seal(): void;
 }
 
-export interface TopicHost extends LogHost, ReaderHost {
+export interface TopicHost extends LogHost, ReaderHost, ConsumerHost {
   /** `bytes` more are about to be accepted. @throws {WalrusError} OVERLOADED, DISK_FAILED */
   admit(bytes: number): void;
   /** Admits a whole list, so that `accept` is not interrupted by OVERLOADED. */
@@ -21,8 +22,6 @@ export interface TopicHost extends LogHost, ReaderHost {
   reserve(log: TopicLog, batch: Sealable, batchBytes: number): number;
   /** The room that a batch has got or returned, which counts as pending. */
   addOpenBytes(bytes: number): void;
-  /** A batch of this turn could not be sealed. Callers that wait for the turn get the error. */
-  failTurn(error: WalrusError): void;
   /** A topic or its cursors are about to change in this turn. @throws {WalrusError} DISK_FAILED */
   change(log: TopicLog): void;
   /**
@@ -33,5 +32,7 @@ export interface TopicHost extends LogHost, ReaderHost {
   flushed(): Promise<void>;
   /** The same after `change`. It does not wait for records that a full disk holds back. */
   changed(): Promise<void>;
+  /** Calls `apply` once all writes so far are durable. Resolves when its changes are too. */
+  afterWrites(apply: () => void): Promise<void>;
   wallMs(): number;
 }

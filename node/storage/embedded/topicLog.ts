@@ -5,15 +5,15 @@
  * Invariants: startOffset <= durableOffset <= tail, and no cursor is beyond durableOffset.
  */
 import { assert, assertDefined } from '../../../base/assert.ts';
-import { concatBytes } from '../../../base/binary/bytes.ts';
-import { isWalrusError, WalrusError } from '../../../base/errors.ts';
+import { WalrusError } from '../../../base/errors.ts';
 import type { Clock, Timer } from '../../../base/system/clock.ts';
-import { KIB, MIB, offset, type Offset } from '../../../base/units.ts';
-import { baseOffsetOf, latestTimestampOf, splitBatches } from '../../../protocol/recordBatch.ts';
+import { KIB, MIB, type Offset } from '../../../base/units.ts';
+import { blockBytes, CHUNK_BYTES, FRESH_CHUNKS } from '../geometry.ts';
 import type { StoredReplica } from '../replica.ts';
-import type { ReadResult } from '../types.ts';
-import type { Directory, TopicEntry } from './directory.ts';
+import type { CursorNote, Directory, TopicEntry } from './directory.ts';
 import { ageCheckMs, startBySize, type EmbeddedRetention } from './retention.ts';
+import { SegmentReads, isBeingWritten, type SegmentsHost } from './segmentReads.ts';
+import type { Upkeep } from './upkeep.ts';
 
 /** A segment ends with the block in which it reaches an eighth of its topic, within these sizes. */
 const SEGMENTS_PER_TOPIC = 8;
@@ -21,13 +21,13 @@ const SEGMENT_BYTES_MIN = 512 * KIB;
 const SEGMENT_BYTES_MAX = 256 * MIB;
 /** A last segment whose records are all deleted is only worth replacing from this size on. */
 const REPLACED_BYTES_MIN = 128 * KIB;
-const SCAN_BYTES = 64 * KIB;
 
-export interface LogHost {
+export interface LogHost extends SegmentsHost {
   readonly directory: Directory;
   /** Its timers do not keep the process alive. */
   readonly idleClock: Clock;
   readonly isSynced: boolean;
+  readonly upkeep: Upkeep;
 }
 
 export class TopicLog {
@@ -36,34 +36,18 @@ export class TopicLog {
   ended: WalrusError | null = null;
   /** Whether a batch that is still being built has its space in the last segment. */
   hasOpenBatch = false;
+  readonly reads: SegmentReads;
   readonly #host: LogHost;
+  /** Whether the block in which an earlier process stopped is known to have its space. */
+  #isPreallocated = false;
   #listeners: Set<() => void> | null = null;
   #ageTimer: Timer | null = null;
 
   constructor(host: LogHost, entry: TopicEntry) {
     this.#host = host;
     this.entry = entry;
-    this.#recover();
+    this.reads = new SegmentReads(host, this);
     this.#expire();
-  }
-
-  /** A crash may have torn the end of a segment, and kept the next one. */
-  #recover(): void {
-    const { directory } = this.#host;
-    const { note, segments, cursors } = this.entry;
-    const gap = segments.findIndex(({ baseOffset }, index) => {
-      const before = segments[index - 1];
-      if (before === undefined || before.tail === baseOffset) return false;
-      return before.damage === null && baseOffset > (note.state.sealedOffset ?? 0);
-    });
-    // The newest first, so that a second crash leaves no gap of its own.
-    if (gap >= 0) directory.deleteSegments(segments.splice(gap).reverse());
-    if (this.last.damage) return;
-    // Without syncs, a note may have outlived the records that it refers to.
-    const { tail } = this.last;
-    if (this.startOffset > tail) directory.update(note, { startOffset: tail });
-    for (const cursor of cursors.values())
-      if (cursor.state.offset > tail) directory.update(cursor, { offset: tail });
   }
 
   get name(): string {
@@ -98,11 +82,19 @@ export class TopicLog {
   /** As `StoredReplica.reserve`, in a new segment if one is due. */
   reserve(batchBytes: number): number {
     const { last } = this;
-    if (batchBytes > last.log.reservedBytes && last.damage === null && this.#isFull(last)) {
+    if (last.damage || (batchBytes > last.log.reservedBytes && this.#isFull(last))) {
       this.#roll();
       this.retain();
     }
+    if (!this.#isPreallocated) this.#preallocate();
     return this.last.reserve(batchBytes);
+  }
+
+  #preallocate(): void {
+    const block = this.last.record.blocks.at(-1);
+    const leftBytes = block ? blockBytes(block.blockClass) - block.end : 0;
+    if (block && leftBytes > 0) this.#host.arenas.preallocate(block.address + block.end, leftBytes);
+    this.#isPreallocated = true;
   }
 
   #isFull({ sizeBytes }: StoredReplica): boolean {
@@ -122,67 +114,47 @@ export class TopicLog {
     const message =
       `Cannot read offset ${at} of topic "${name}": the records before ${startOffset} have been ` +
       'deleted; to skip them, continue at topic.startOffset, for a cursor with seek()';
-    throw new WalrusError('OFFSET_OUT_OF_RANGE', message, { details: { startOffset } });
+    throw new WalrusError('OFFSET_OUT_OF_RANGE', message, {
+      details: { startOffset, topic: name, offset: at, nextOffset: startOffset },
+    });
   }
 
-  /** Reads from the segment that has an offset. */
-  read(from: Offset, maxBytes: number): ReadResult {
-    this.checkKept(from);
-    const segment =
-      this.entry.segments.findLast(({ baseOffset }) => baseOffset <= from) ?? this.last;
-    if (segment !== this.last && from >= segment.tail) {
-      const message = `Cannot read offset ${from} of topic "${this.name}": its segment has lost its end`;
-      throw segment.damage ?? new WalrusError('CORRUPT_SEGMENT', message);
-    }
-    return segment.read(from, this.durableOffset, maxBytes);
+  /** Stores a cursor's offset, unless the cursor or the topic has been deleted meanwhile. */
+  commit(note: CursorNote, next: number): void {
+    const { directory } = this.#host;
+    if (directory.topics.get(this.name) !== this.entry) return;
+    if (this.entry.cursors.get(note.state.cursor) === note)
+      directory.update(note, { offset: next });
   }
 
-  /** The same, but it continues in the next segments while whole batches fit. */
-  readAcross(from: Offset, maxBytes: number): ReadResult {
-    const first = this.read(from, maxBytes);
-    const parts = [first.bytes];
-    let { nextOffset } = first;
-    let leftBytes = maxBytes - first.bytes.length;
-    for (const { baseOffset, damage } of this.entry.segments) {
-      if (baseOffset !== nextOffset || baseOffset === from || leftBytes <= 0 || damage) continue;
-      const more = this.read(nextOffset, leftBytes);
-      leftBytes -= more.bytes.length;
-      if (leftBytes < 0) break;
-      parts.push(more.bytes);
-      nextOffset = more.nextOffset;
-    }
-    return parts.length === 1 ? first : { bytes: concatBytes(parts), nextOffset };
+  /** Records that everything below an offset is synced, so that a later gap counts as damage. */
+  seal(sealedOffset: number): void {
+    const { note } = this.entry;
+    if (sealedOffset > (note.state.sealedOffset ?? 0))
+      this.#host.directory.update(note, { sealedOffset });
   }
 
-  findByTime(timestampMs: number): Offset | null {
-    for (const segment of this.entry.segments) {
-      let found = segment.findByTime(timestampMs);
-      if (found !== null && found < this.startOffset) found = this.#scanKept(segment, timestampMs);
-      if (found !== null) return offset(Math.max(found, this.startOffset));
-    }
-    return null;
+  /** Frees a drained topic's last segment, however small, if it keeps a file from shrinking. */
+  vacate(fromAddress = FRESH_CHUNKS * CHUNK_BYTES): void {
+    const { last, startOffset } = this;
+    if (
+      startOffset === last.tail &&
+      last.record.blocks.some(({ address }) => address >= fromAddress)
+    )
+      this.deleteBefore(startOffset, 0);
   }
 
-  /** The index only finds a segment's first match, which may be a deleted batch. */
-  #scanKept(segment: StoredReplica, timestampMs: number): Offset | null {
-    let from = this.startOffset;
-    while (from < segment.durableTail) {
-      const { bytes, nextOffset } = segment.read(from, segment.durableTail, SCAN_BYTES);
-      const batch = splitBatches(bytes).find((each) => latestTimestampOf(each) >= timestampMs);
-      if (batch) return baseOffsetOf(batch);
-      from = nextOffset;
-    }
-    return isBeingWritten(segment) ? from : null;
-  }
-
-  deleteBefore(wanted: number): void {
+  deleteBefore(wanted: number, replacedBytesMin = REPLACED_BYTES_MIN): void {
     const { directory } = this.#host;
     const { note, segments } = this.entry;
     assert(wanted <= this.durableOffset, 'Only durable records are deleted');
-    if (wanted > this.startOffset) directory.update(note, { startOffset: wanted });
+    if (wanted > this.startOffset) {
+      directory.update(note, { startOffset: wanted });
+      this.#host.upkeep.shrinkLater();
+    }
     const { startOffset, last } = this;
-    const isSpent = startOffset === last.tail && last.sizeBytes >= REPLACED_BYTES_MIN;
-    if (isSpent && !this.hasOpenBatch && last.damage === null) this.#roll();
+    const isSpent = startOffset === last.tail && last.sizeBytes >= replacedBytesMin;
+    if (isSpent && !this.hasOpenBatch) this.#roll();
     const count = segments.findLastIndex(({ baseOffset }) => baseOffset <= startOffset);
     if (count > 0) directory.deleteSegments(segments.splice(0, count));
   }
@@ -207,7 +179,8 @@ export class TopicLog {
           );
     if (untilCommitted && cursors.size > 0) {
       let slowest = Infinity;
-      for (const { state } of cursors.values()) slowest = Math.min(slowest, state.offset);
+      for (const { state, pending } of cursors.values())
+        slowest = Math.min(slowest, state.offset, (pending ?? state).offset);
       start = Math.max(start, slowest);
     }
     if (start + this.startOffset > 0) this.deleteBefore(Math.min(start, this.durableOffset));
@@ -222,30 +195,21 @@ export class TopicLog {
     this.#ageTimer = null;
     if (maxAgeMs !== undefined)
       this.deleteBefore(
-        Math.min(this.#firstSince(idleClock.wallMs() - maxAgeMs), this.durableOffset),
+        Math.min(
+          this.reads.findByTime(idleClock.wallMs() - maxAgeMs) ?? Infinity,
+          this.durableOffset,
+        ),
       );
     this.retain();
     directory.writeNotes();
   }
 
-  /** Damage hides the age of records, so they stay, and their readers get the error. */
-  #firstSince(timestampMs: number): number {
-    try {
-      return this.findByTime(timestampMs) ?? Infinity;
-    } catch (error) {
-      if (!isWalrusError(error, 'CORRUPT_SEGMENT')) throw error;
-      return 0;
-    }
-  }
-
   /** A group commit with changes of this topic has ended. */
   onDurable(): void {
     if (this.ended) return;
-    const { directory, isSynced } = this.#host;
-    const { note, segments } = this.entry;
-    const sealedOffset = (segments.find(isBeingWritten) ?? this.last).baseOffset;
-    const isNew = segments.length > 1 && sealedOffset > (note.state.sealedOffset ?? 0);
-    if (isSynced && isNew) directory.update(note, { sealedOffset });
+    const { segments } = this.entry;
+    if (this.#host.isSynced && segments.length > 1)
+      this.seal((segments.find(isBeingWritten) ?? this.last).baseOffset);
     this.retain();
     this.wake();
   }
@@ -274,8 +238,4 @@ export class TopicLog {
     this.#ageTimer?.cancel();
     this.wake();
   }
-}
-
-function isBeingWritten({ durableTail, tail }: StoredReplica): boolean {
-  return durableTail < tail;
 }

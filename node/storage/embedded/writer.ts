@@ -6,7 +6,7 @@
  * that was returned is never given to another record.
  */
 import { assert } from '../../../base/assert.ts';
-import { isWalrusError, WalrusError } from '../../../base/errors.ts';
+import { WalrusError } from '../../../base/errors.ts';
 import { KIB, MIB, offset, type Offset } from '../../../base/units.ts';
 import type { WholeRecord } from '../../../protocol/outgoingRecord.ts';
 import { setBaseOffset } from '../../../protocol/recordBatch.ts';
@@ -35,10 +35,7 @@ export const NO_TIME = -1;
 export class TopicWriter implements Sealable {
   readonly #host: TopicHost;
   readonly #log: TopicLog;
-  readonly #builder = new RecordBatchBuilder({
-    maxBytes: RECORD_BYTES_MAX + KIB,
-    initialBytes: BUILDER_BYTES,
-  });
+  #builder = newBuilder();
   /**
    * Of the open batch: the offset of its first record, its time, the size that it has been given
    * room for, and the size that its space on the disk allows.
@@ -146,12 +143,12 @@ export class TopicWriter implements Sealable {
     this.#setAdmitted(0);
     this.#log.hasOpenBatch = false;
     if (this.#builder.count === 0 || this.#log.ended) return;
-    try {
-      this.#store(this.#builder.finishView()); // the engine stages a copy
-    } catch (error) {
-      if (!isWalrusError(error)) throw error;
-      this.#host.failTurn(error);
-    }
+    this.#store(this.#builder.finishView()); // the engine stages a copy
+  }
+
+  releaseBuffers(): void {
+    if (this.#builder.count === 0) this.#builder = newBuilder();
+    for (const segment of this.#log.entry.segments) if (!segment.isCold) segment.log.dropKept();
   }
 
   #store(batch: Uint8Array): Offset {
@@ -159,8 +156,13 @@ export class TopicWriter implements Sealable {
     const at = last.tail;
     setBaseOffset(batch, 0, at);
     last.appendReserved(batch);
+    this.#host.upkeep.touch(this);
     return at;
   }
+}
+
+function newBuilder(): RecordBatchBuilder {
+  return new RecordBatchBuilder({ maxBytes: RECORD_BYTES_MAX + KIB, initialBytes: BUILDER_BYTES });
 }
 
 function checkRecordSize(bytes: number): void {

@@ -5,7 +5,8 @@ import type { QueuedDisk } from '../../../base/system/diskQueue.ts';
 import type { Random } from '../../../base/system/random.ts';
 import { MIB } from '../../../base/units.ts';
 import { openStorage } from '../engine.ts';
-import type { Engine, OpenStorageOptions } from '../engine.ts';
+import type { Engine } from '../engine.ts';
+import type { OpenStorageOptions } from '../engineOptions.ts';
 
 const CACHE_MS_PER_MIB = 1000;
 

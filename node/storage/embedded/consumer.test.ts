@@ -1,0 +1,111 @@
+import { Readable, Writable } from 'node:stream';
+import { pipeline } from 'node:stream/promises';
+import { expect, test } from '@jest/globals';
+import { EmbeddedWorld } from '../testing/embeddedWorld.ts';
+import type { EmbeddedRecord } from './reader.ts';
+
+async function make(values: string) {
+  const world = new EmbeddedWorld();
+  const store = world.open();
+  const topic = store.topic('t');
+  const cursor = topic.cursor('c');
+  await world.settle(topic.writeFrom(values.split('')));
+  return { world, clock: world.clock, store, topic, cursor };
+}
+
+const join = (records: EmbeddedRecord[]): string =>
+  records.map(({ value }) => String(value)).join('');
+
+test('consume() retries with a growing delay, warns once, and commits only finished records', async () => {
+  const { world, clock, store, cursor } = await make('abcd');
+  const calls: string[] = [];
+  const done = cursor.consume(
+    (records) => {
+      if (calls.push(join(records)) > 1) throw new Error('down');
+    },
+    { maxRecords: 2 },
+  );
+  await clock.advanceSettled(60_000);
+  expect([...new Set(calls)]).toEqual(['ab', 'cd']);
+  expect(calls.length).toBeGreaterThan(9);
+  expect(calls.length).toBeLessThan(15);
+  expect(world.logged).toEqual([expect.stringContaining('is being retried: down')]);
+  await expect(cursor.consume(join)).rejects.toMatchObject({ code: 'CONFLICT' });
+  await world.settle(Promise.all([done, store.close()]));
+  expect(clock.timerCount).toBe(0);
+  expect(world.open().topic('t').cursor('c').committedOffset).toBe(2);
+});
+
+test('consume() rejects when onError throws, and the next call repeats the records', async () => {
+  const { world, cursor } = await make('ab');
+  const fail = () => Promise.reject(new Error('fatal'));
+  await expect(cursor.consume(fail, { onError: fail })).rejects.toThrow('fatal');
+  const stop = new AbortController();
+  await world.settle(
+    cursor.consume((records) => stop.abort(join(records)), { signal: stop.signal }),
+  );
+  expect([stop.signal.reason, cursor.backlog]).toEqual(['ab', 0]);
+});
+
+test('consume() skips deleted records only with onLoss, and ends with its cursor', async () => {
+  const { world, clock, topic, cursor } = await make('abc');
+  await world.settle(topic.deleteBefore(2));
+  await expect(cursor.consume(join)).rejects.toMatchObject({ code: 'OFFSET_OUT_OF_RANGE' });
+  const seen: unknown[] = [];
+  const done = cursor.consume((records) => seen.push(join(records)), {
+    onLoss: ({ details }) => seen.push(details),
+  });
+  await clock.advanceSettled(10);
+  expect(seen).toMatchObject([{ offset: 0, nextOffset: 2 }, 'c']);
+  void topic.deleteCursor('c');
+  await expect(done).rejects.toThrow('has been deleted');
+});
+
+test('a destroyed stream takes no later record', async () => {
+  const { world, clock, topic, cursor } = await make('');
+  const stream = Readable.from(cursor).resume();
+  await clock.advanceSettled(1);
+  stream.destroy();
+  await world.settle(topic.write('a'));
+  expect([stream.closed, join(cursor.read())]).toEqual([true, 'a']);
+});
+
+test('a pipeline that never ends its iterator takes no record from its successor', async () => {
+  const { world, clock, topic, cursor } = await make('');
+  const sent: EmbeddedRecord[] = [];
+  const connect = (): Writable => {
+    cursor.seek(cursor.committedOffset);
+    const link = new Writable({
+      objectMode: true,
+      write: (record: EmbeddedRecord, _, done) => {
+        sent.push(record);
+        done();
+      },
+    });
+    pipeline(cursor, link).catch(() => undefined);
+    return link;
+  };
+  const first = connect();
+  await clock.advanceSettled(1);
+  first.destroy(new Error('reset'));
+  connect();
+  await world.settle(topic.writeAtomic(['a', 'b', 'c']));
+  expect(join(sent)).toBe('abc');
+});
+
+test('a commit can rewind a cursor, but not to deleted records', async () => {
+  const { world, topic, cursor } = await make('abcd');
+  for (const next of [3, 1]) await world.settle(cursor.commit(next));
+  expect(cursor.committedOffset).toBe(1);
+  void topic.setRetention({ untilCommitted: true });
+  for (const next of [3, 2]) await world.settle(cursor.commit(next));
+  expect(join(world.restart().topic('t').cursor('c').read())).toBe('d');
+});
+
+test('close() stores a commit that still waits for a write', async () => {
+  const { world, store, topic, cursor } = await make('a');
+  topic.push('b');
+  await world.settle(Promise.all([cursor.commit(1), store.close()]));
+  world.disk.crash();
+  expect(join(world.restart().topic('t').cursor('c').read())).toBe('b');
+});

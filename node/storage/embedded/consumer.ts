@@ -1,0 +1,157 @@
+/** The loop of `cursor.consume()`. Each attempt starts at the committed offset. */
+import { checkArgument, checkOptions, wholeNumber } from '../../../base/arguments.ts';
+import type { Kind, OptionsOf } from '../../../base/arguments.ts';
+import { isWalrusError, messageOf, type WalrusError } from '../../../base/errors.ts';
+import { Backoff } from '../../../base/scheduling/backoff.ts';
+import type { Clock } from '../../../base/system/clock.ts';
+import type { Random } from '../../../base/system/random.ts';
+import type { Offset } from '../../../base/units.ts';
+import { SIGNAL, type EmbeddedRecord, type RecordReader } from './reader.ts';
+import type { TopicLog } from './topicLog.ts';
+
+const DEFAULT_MAX_RECORDS = 1000;
+const RETRY_MS_MIN = 100;
+const DEFAULT_RETRY_MS_MAX = 30_000;
+
+/** Gets at least one record. They count as done once it has returned, or its promise resolves. */
+export type ConsumeHandler = (records: EmbeddedRecord[]) => unknown;
+
+export interface ConsumeOptions {
+  /** Ends the call, once a running handler has finished and its records are committed. */
+  readonly signal?: AbortSignal;
+  /** The most records in one call of the handler. Default 1,000. */
+  readonly maxRecords?: number;
+  /** The delay after a failure doubles from 100 ms up to this. Default 30,000. */
+  readonly maxRetryDelayMs?: number;
+  /**
+   * Gets each failure of the handler, and the number of failures in a row. If it throws,
+   * `consume()` rejects. Default: a warning for the first failure in a row.
+   */
+  readonly onError?: (error: unknown, failureCount: number) => unknown;
+  /**
+   * Gets the error for records that are damaged, or that retention has deleted: those from
+   * `details.offset` to before `details.nextOffset`. Unless it throws, they are skipped.
+   */
+  readonly onLoss?: (error: WalrusError) => unknown;
+}
+
+const FUNCTION: Kind = { wanted: 'a function', accepts: (value) => typeof value === 'function' };
+const OPTIONS: OptionsOf<ConsumeOptions> = {
+  call: 'consume()',
+  main: 'signal',
+  kinds: {
+    signal: SIGNAL,
+    maxRecords: wholeNumber(1),
+    maxRetryDelayMs: wholeNumber(1),
+    onError: FUNCTION,
+    onLoss: FUNCTION,
+  },
+};
+
+export interface ConsumerHost {
+  readonly clock: Clock;
+  readonly random: Random;
+  warn(message: string): void;
+}
+
+interface Source {
+  readonly cursor: {
+    readonly name: string;
+    readonly committedOffset: Offset;
+    commit(next: number): Promise<void>;
+  };
+  readonly reader: RecordReader;
+  readonly log: TopicLog;
+}
+
+export class Consumer {
+  readonly #host: ConsumerHost;
+  readonly #source: Source;
+  readonly #handler: ConsumeHandler;
+  readonly #options: ConsumeOptions;
+  #failureCount = 0;
+
+  /** @throws {WalrusError} INVALID_CONFIG */
+  constructor(
+    host: ConsumerHost,
+    source: Source,
+    handler: ConsumeHandler,
+    options: ConsumeOptions,
+  ) {
+    checkArgument('The handler of consume()', handler, FUNCTION);
+    this.#host = host;
+    this.#source = source;
+    this.#handler = handler;
+    this.#options = SIGNAL.accepts(options)
+      ? { signal: options as AbortSignal }
+      : checkOptions(OPTIONS, options);
+  }
+
+  async run(): Promise<void> {
+    const { cursor, reader } = this.#source;
+    while (!reader.isOver(this.#options.signal)) {
+      if (reader.position !== cursor.committedOffset) reader.seek(cursor.committedOffset);
+      const doneOffset = await this.#step();
+      if (doneOffset === null || reader.isOver(undefined)) continue;
+      await cursor.commit(Math.max(doneOffset, cursor.committedOffset));
+    }
+  }
+
+  /** Returns the offset to commit, if there is one. */
+  async #step(): Promise<number | null> {
+    const { reader } = this.#source;
+    const { signal, onLoss, maxRecords = DEFAULT_MAX_RECORDS } = this.#options;
+    let records: EmbeddedRecord[];
+    try {
+      records = reader.nextList(maxRecords);
+    } catch (error) {
+      if (!onLoss || !isWalrusError(error, 'CORRUPT_SEGMENT', 'OFFSET_OUT_OF_RANGE')) throw error;
+      await onLoss(error);
+      return Number(error.details['nextOffset']);
+    }
+    if (records.length > 0) return (await this.#handle(records)) ? reader.position : null;
+    await reader.changed(signal);
+    return null;
+  }
+
+  /** Returns whether the handler has finished. */
+  async #handle(records: EmbeddedRecord[]): Promise<boolean> {
+    try {
+      await this.#handler.call(undefined, records);
+      this.#failureCount = 0;
+      return true;
+    } catch (error) {
+      this.#failureCount += 1;
+      await this.#report(error);
+      await this.#backOff();
+      return false;
+    }
+  }
+
+  async #report(error: unknown): Promise<void> {
+    const { onError, signal } = this.#options;
+    const { cursor, reader } = this.#source;
+    if (onError) await onError(error, this.#failureCount);
+    else if (this.#failureCount === 1 && !reader.isOver(signal))
+      this.#host.warn(
+        `The handler of cursor "${cursor.name}" failed, and is being retried: ${messageOf(error)}`,
+      );
+  }
+
+  async #backOff(): Promise<void> {
+    const { clock, random } = this.#host;
+    const { reader, log } = this.#source;
+    const { signal, maxRetryDelayMs = DEFAULT_RETRY_MS_MAX } = this.#options;
+    const backoff = new Backoff({ minMs: RETRY_MS_MIN, maxMs: maxRetryDelayMs });
+    const delay = { isOver: false };
+    const timer = clock.setTimer(backoff.jitteredMs(this.#failureCount - 1, random), () => {
+      delay.isOver = true;
+      log.wake();
+    });
+    try {
+      while (!delay.isOver && !reader.isOver(signal)) await reader.changed(signal);
+    } finally {
+      timer.cancel();
+    }
+  }
+}
