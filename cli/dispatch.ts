@@ -140,7 +140,8 @@ async function environmentFor(
   { env, addresses }: Partial<DispatchOptions>,
 ): Promise<Environment> {
   if (WITHOUT_CONTEXT.test(name)) {
-    if (given.flags.has('context')) throw new UsageError(`${name} does not use --context`);
+    if (given.flags.has('context') && !name.startsWith('kube '))
+      throw new UsageError(`${name} does not use --context`);
     return process.env;
   }
   if (addresses !== undefined) return env ?? process.env;

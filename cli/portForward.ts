@@ -6,9 +6,9 @@ import readline from 'node:readline';
 const PROBLEM_LENGTH_MAX = 1000;
 const OPENERS: Readonly<Record<string, string>> = { darwin: 'open', win32: 'explorer' };
 
-interface Forward {
-  /** Of the kubeconfig. Default: the current one. */
-  readonly context?: string;
+export interface Forward {
+  /** They choose the API server. */
+  readonly kubectlFlags: readonly string[];
   readonly namespace: string;
   readonly pod: string;
   readonly port: number;
@@ -18,13 +18,13 @@ interface Forward {
 
 /** Forwards a port of 127.0.0.1 until the signal. @throws {Error} if kubectl ends before that. */
 export function portForward(
-  { context = '', namespace, pod, port, localPort }: Forward,
+  { kubectlFlags, namespace, pod, port, localPort }: Forward,
   signal: AbortSignal,
   onListening: (address: string) => void,
 ): Promise<void> {
   const args = [
     'port-forward',
-    ...(context === '' ? [] : [`--context=${context}`]),
+    ...kubectlFlags,
     '--address',
     '127.0.0.1',
     '-n',

@@ -3,6 +3,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { decodeTextLeniently } from '../../base/text/encoding.ts';
 import { readUserText } from '../../client/io/userFile.ts';
+import type { Asked } from '../../operator/inspect/main.ts';
 import type { ArgumentSpec, CommandBody, FlagSpec, Given } from '../command.ts';
 import { integerOf, isGiven, textOf } from '../command.ts';
 import { podTunnels } from '../podTunnels.ts';
@@ -17,8 +18,17 @@ const NAMESPACE: FlagSpec = {
   description: 'The namespace of the WalrusCluster.',
   default: 'from the current kubeconfig context',
 };
+const WHERE: Readonly<Record<string, FlagSpec>> = {
+  namespace: NAMESPACE,
+  kubeconfig: {
+    kind: 'text',
+    value: 'FILE',
+    description: 'The kubeconfig.',
+    default: '$KUBECONFIG, or ~/.kube/config',
+  },
+};
 const ACCESS =
-  'Uses your kubeconfig and permissions. A global install also provides the kubectl plugin: `kubectl walrus status`.';
+  'Uses your kubeconfig and permissions; `--context` chooses one of its contexts. A global install also provides the kubectl plugin: `kubectl walrus status`.';
 const NAME: ArgumentSpec = {
   name: 'NAME',
   description: 'the WalrusCluster; optional if there is only one',
@@ -27,12 +37,12 @@ const NAME: ArgumentSpec = {
 
 export const kubeStatus: CommandBody = {
   args: [NAME],
-  flags: { namespace: NAMESPACE },
+  flags: WHERE,
   notes: [ACCESS],
   async run(context) {
     // Only these commands need the Kubernetes client.
     const inspect = await import('../../operator/inspect/main.ts');
-    const asked = { name: context.args[0] ?? null, namespace: namespaceOf(context) };
+    const asked = { name: context.args[0] ?? null, ...whereOf(context) };
     const { value, lines } = await inspect.kubeStatus(asked);
     context.output.result(value, lines);
     return undefined;
@@ -42,11 +52,11 @@ export const kubeStatus: CommandBody = {
 /** Its output and exit codes are those of `walrus cluster backup`. */
 export const kubeBackup: CommandBody = {
   args: [NAME],
-  flags: { namespace: NAMESPACE },
+  flags: WHERE,
   notes: ['Runs `walrus cluster backup` in a ready pod, with `kubectl exec`.', ACCESS],
   async run(context) {
     const inspect = await import('../../operator/inspect/main.ts');
-    const asked = { name: context.args[0] ?? null, namespace: namespaceOf(context) };
+    const asked = { name: context.args[0] ?? null, ...whereOf(context) };
     const args = [
       ...(await inspect.kubeBackup(asked)),
       ...(context.output.isJson ? ['--json'] : []),
@@ -71,7 +81,7 @@ export const kubeBundle: CommandBody = {
     },
   ],
   flags: {
-    namespace: NAMESPACE,
+    ...WHERE,
     name: {
       kind: 'text',
       value: 'NAME',
@@ -85,7 +95,7 @@ export const kubeBundle: CommandBody = {
   ],
   async run(context) {
     const inspect = await import('../../operator/inspect/main.ts');
-    const asked = { name: textOf(context, 'name') ?? null, namespace: namespaceOf(context) };
+    const asked = { name: textOf(context, 'name') ?? null, ...whereOf(context) };
     const written = await inspect.kubeBundle(asked, context.args[0] ?? null);
     context.output.result(written, `${written.file}: ${written.fileCount} files`);
     return undefined;
@@ -96,7 +106,7 @@ export const kubeConsole: CommandBody = {
   endsBySignal: true,
   args: [NAME],
   flags: {
-    namespace: NAMESPACE,
+    ...WHERE,
     port: {
       kind: 'integer',
       value: 'PORT',
@@ -114,7 +124,7 @@ export const kubeConsole: CommandBody = {
     const inspect = await import('../../operator/inspect/main.ts');
     const target = await inspect.kubeConsole({
       name: context.args[0] ?? null,
-      namespace: namespaceOf(context),
+      ...whereOf(context),
     });
     await portForward({ ...target, localPort: integerOf(context, 'port') }, signal, (address) => {
       const url = `${target.scheme}://${address}/console/`;
@@ -130,7 +140,7 @@ export const kubeProxy: CommandBody = {
   endsBySignal: true,
   args: [NAME],
   flags: {
-    namespace: NAMESPACE,
+    ...WHERE,
     port: {
       kind: 'integer',
       value: 'PORT',
@@ -148,10 +158,10 @@ export const kubeProxy: CommandBody = {
     const inspect = await import('../../operator/inspect/main.ts');
     const caFile = textOf(context, 'tls-ca-file');
     const ca = caFile === undefined ? null : await readUserText(caFile, decodeTextLeniently);
-    const asked = { name: context.args[0] ?? null, namespace: namespaceOf(context) };
+    const asked = { name: context.args[0] ?? null, ...whereOf(context) };
     const target = await inspect.kubeProxy(asked, ca);
     const ended = new AbortController();
-    const tunnelTo = await podTunnels(target, AbortSignal.any([signal, ended.signal]));
+    const tunnelTo = podTunnels(target, AbortSignal.any([signal, ended.signal]));
     let lastProblem = '';
     const proxy = new inspect.KafkaProxy({
       ...target,
@@ -174,6 +184,10 @@ export const kubeProxy: CommandBody = {
   },
 };
 
-function namespaceOf(given: Given): string | null {
-  return textOf(given, 'namespace') ?? null;
+function whereOf(given: Given): Omit<Asked, 'name'> {
+  return {
+    namespace: textOf(given, 'namespace') ?? null,
+    context: textOf(given, 'context'),
+    kubeconfig: textOf(given, 'kubeconfig'),
+  };
 }

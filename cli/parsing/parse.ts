@@ -44,7 +44,8 @@ export const GLOBAL_FLAGS: Readonly<Record<string, FlagSpec>> = {
   context: {
     kind: 'text',
     value: 'NAME',
-    description: 'Connects with the flags that `walrus context set` has saved.',
+    description:
+      'Connects with the flags that `walrus context set` has saved. For `walrus kube`, a context of the kubeconfig.',
     default: '$WALRUS_CONTEXT, or the current context',
   },
   ...TLS_FLAGS,

@@ -6,7 +6,7 @@ import zlib from 'node:zlib';
 import { messageOf } from '../../base/errors.ts';
 import { tar } from '../../base/binary/tar.ts';
 import { RealClock } from '../../node/io/realClock.ts';
-import { connect } from '../kube/connect.ts';
+import { type Connected, type KubeChoice, connect } from '../kube/connect.ts';
 import type { KubeTextApi } from '../kube/api.ts';
 import { backupTarget } from './backupTarget.ts';
 import { bundle } from './bundle.ts';
@@ -26,10 +26,12 @@ const FILE_MODE = 0o600;
 const CLOCK = new RealClock();
 
 /** What the user gave; null: left out. */
-export interface Asked {
+export interface Asked extends KubeChoice {
   readonly name: string | null;
   readonly namespace: string | null;
 }
+
+type Pinned = Pick<Connected, 'kubectlFlags'>;
 
 export interface KubeStatus {
   /** For programs. */
@@ -50,9 +52,10 @@ export async function kubeStatus(asked: Asked): Promise<KubeStatus> {
 
 /** Returns the arguments with which kubectl runs a backup. @throws {Error} with what to do. */
 export async function kubeBackup(asked: Asked): Promise<readonly string[]> {
-  return await withApi(asked, async (api, question) =>
-    backupTarget(await findingsFor(api, question)),
-  );
+  return await withApi(asked, async (api, question, { kubectlFlags }) => [
+    ...kubectlFlags,
+    ...backupTarget(await findingsFor(api, question)),
+  ]);
 }
 
 /**
@@ -83,17 +86,19 @@ export async function kubeBundle(
 }
 
 /** Finds a pod that serves the console. @throws {Error} with what to do. */
-export async function kubeConsole(asked: Asked): Promise<ConsoleTarget> {
-  return await withApi(asked, async (api, question) =>
-    consoleTarget(await findingsFor(api, question)),
-  );
+export async function kubeConsole(asked: Asked): Promise<ConsoleTarget & Pinned> {
+  return await withApi(asked, async (api, question, pinned) => ({
+    ...consoleTarget(await findingsFor(api, question)),
+    ...pinned,
+  }));
 }
 
 /** @param ca - null: from the nodes' Secret. @throws {Error} with what to do. */
-export async function kubeProxy(asked: Asked, ca: string | null): Promise<ProxyTarget> {
-  return await withApi(asked, async (api, question) =>
-    proxyTarget(api, await findingsFor(api, question), ca),
-  );
+export async function kubeProxy(asked: Asked, ca: string | null): Promise<ProxyTarget & Pinned> {
+  return await withApi(asked, async (api, question, pinned) => ({
+    ...(await proxyTarget(api, await findingsFor(api, question), ca)),
+    ...pinned,
+  }));
 }
 
 /** Gathering takes a while, so mistakes are reported before it. */
@@ -109,12 +114,12 @@ async function checkNew(file: string): Promise<void> {
 }
 
 async function withApi<T>(
-  { name, namespace }: Asked,
-  use: (api: KubeTextApi, question: Question) => Promise<T>,
+  { name, namespace, ...choice }: Asked,
+  use: (api: KubeTextApi, question: Question, pinned: Pinned) => Promise<T>,
 ): Promise<T> {
-  const { api, namespace: present } = connect(CLOCK);
+  const { api, namespace: present, kubectlFlags } = connect(CLOCK, choice);
   try {
-    return await use(api, { name, namespace: namespace ?? present });
+    return await use(api, { name, namespace: namespace ?? present }, { kubectlFlags });
   } finally {
     api.close();
   }

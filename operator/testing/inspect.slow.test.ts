@@ -19,6 +19,7 @@ const LOG = 'connecting to https://user:pa55@store\n';
 const FAILED = { reason: 'Error', exitCode: 1, message: 'walrus: no disk (DISK_FAILED)\n' };
 
 const PLUGIN = path.resolve('cli/kubectl-walrus.mjs');
+const OTHER = 'other-config';
 const world = new World();
 let folder = '';
 let served: Served | null = null;
@@ -27,7 +28,8 @@ let served: Served | null = null;
 async function kube(...args: readonly string[]): Promise<string> {
   const env = {
     ...process.env,
-    KUBECONFIG: served?.kubeconfig ?? '',
+    // As in kubectl, a missing file is ignored, and the first one's context wins.
+    KUBECONFIG: ['missing', served?.kubeconfig, OTHER].join(path.delimiter),
     PATH: folder,
     BROWSER: 'browser',
   };
@@ -53,12 +55,30 @@ beforeAll(async () => {
   await world.run(MINUTE_MS);
   folder = fs.mkdtempSync(path.join(os.tmpdir(), 'walrus-inspect-'));
   served = await serve(world.server, { '/log': LOG }, folder);
+  const contexts = [{ name: 'lake', context: { cluster: 'c', user: 'u', namespace: 'lake' } }];
+  fs.writeFileSync(
+    path.join(folder, OTHER),
+    JSON.stringify({ contexts, 'current-context': 'lake' }),
+  );
 }, TEST_MS_MAX);
 
 afterAll(async () => {
   await served?.close();
   fs.rmSync(folder, { recursive: true, force: true });
 });
+
+test(
+  '--context and --kubeconfig choose the cluster',
+  async () => {
+    expect(await kube('status', '--context', 'lake')).toMatch(
+      /no WalrusCluster.*lake|lake.*no WalrusCluster/,
+    );
+    expect(await kube('status', '--context=typo')).toContain('has no context "typo"');
+    expect(await kube('status', '--kubeconfig', OTHER)).toContain('names no cluster');
+    expect(await kube('status', '--kubeconfig', 'missing')).toContain('Cannot read the kubeconfig');
+  },
+  TEST_MS_MAX,
+);
 
 test(
   'the status names the cause once, and each node',
@@ -120,7 +140,7 @@ test('the console is forwarded from a ready pod, and opened', async () => {
     'echo "Forwarding from 127.0.0.1:7 -> 9191"; until [ -s opened ]; do /bin/sleep 0.05; done; echo "$@" >&2; exit 1',
   );
   expect(await kube('console', NAME)).toMatch(
-    /^console of sea-[12]: [^]*has ended: port-forward --address 127.0.0.1 -n ocean pod\/sea-[12] :9191/,
+    /^console of sea-[12]: [^]*has ended: port-forward --context=k --server=\S+ --address 127.0.0.1 -n ocean pod\/sea-[12] :9191/,
   );
   expect(fs.readFileSync(path.join(folder, 'opened'), 'utf8')).toBe(
     'http://127.0.0.1:7/console/\n',

@@ -13,6 +13,7 @@ const wire = new Wire({ user: 'ann', password: 'secret' });
 const problems: string[] = [];
 const proxies: KafkaProxy[] = [];
 let cluster: TestCluster;
+let clusterId = 'one';
 let bootstrap: string;
 
 function portOf(address: string): number {
@@ -21,6 +22,7 @@ function portOf(address: string): number {
 
 function startProxy(port = 0, ca = cluster.tls === false ? '' : cluster.tls.ca): Promise<string> {
   const proxy = new KafkaProxy({
+    clusterId,
     nodeIds: [DEAD_NODE, 1],
     trust: { ca, servername: 'localhost' },
     tunnelTo: (nodeId) => Promise.resolve(portOf(cluster.node(nodeId).address)),
@@ -82,6 +84,7 @@ test.each([true, false])(
     await once(stale.listen(0, '127.0.0.1'), 'listening');
     const stalePort = (stale.address() as net.AddressInfo).port;
     const proxy = new KafkaProxy({
+      clusterId,
       nodeIds: [1],
       trust: hasTls && cluster.tls !== false ? { ...cluster.tls, servername: 'localhost' } : null,
       tunnelTo: (_, broken) =>
@@ -109,7 +112,7 @@ test('it does not start with another CA, or on a port that is taken', async () =
   await expect(startProxy(portOf(bootstrap))).rejects.toThrow(/EADDRINUSE.*--port/);
 });
 
-test("a restarted proxy keeps a node's port, unless that is taken", async () => {
+test("a restarted proxy keeps a node's port, unless that is taken or the cluster is another", async () => {
   for (const proxy of proxies.splice(0)) proxy.close(); // they might have the same node port
   const address = await startProxy();
   const nodePortThenStop = async (through = address): Promise<number> => {
@@ -122,6 +125,10 @@ test("a restarted proxy keeps a node's port, unless that is taken", async () => 
   const port = await nodePortThenStop();
   await startProxy(portOf(address));
   expect(await nodePortThenStop(`127.0.0.1:${port}`)).toBe(port);
+  clusterId = 'other';
+  await startProxy(portOf(address));
+  expect(await nodePortThenStop()).not.toBe(port);
+  clusterId = 'one';
 
   await using other = net.createServer();
   await once(other.listen(port, '127.0.0.1'), 'listening');

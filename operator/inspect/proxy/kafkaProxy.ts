@@ -2,6 +2,7 @@
  * Gives every node a loopback port, and advertises those to Kafka clients. It has no credentials,
  * and never shares a connection to a node, so each client authenticates for itself (ADR 0395).
  */
+import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import net from 'node:net';
 import { pipeline } from 'node:stream/promises';
@@ -16,15 +17,15 @@ import { framesOf } from './frames.ts';
 const LOOPBACK = '127.0.0.1';
 const CONNECTIONS_PER_PORT_MAX = 256;
 const CONNECT_MS_MAX = 15_000;
-/** Each bootstrap port maps to a block of node ports, below the ephemeral range. */
+/** The nodes' ports are below the ephemeral range. */
 const NODE_PORT_MIN = 20_000;
-const BLOCK_COUNT = 100;
-const PORTS_PER_BLOCK = 100;
+const NODE_PORT_COUNT = 12_768;
 const PROBE = encodeRequest(apiVersions, { version: 0, correlationId: 0, clientId: 'proxy' }, {});
 /** How connections end when a client or a node exits. */
 const DISCONNECTS = new Set(['ECONNRESET', 'EPIPE', 'ERR_STREAM_PREMATURE_CLOSE', 'ABORT_ERR']);
 
 export interface KafkaProxyOptions {
+  readonly clusterId: string;
   /** The nodes behind the bootstrap port. */
   readonly nodeIds: readonly number[];
   /** How to verify the nodes; null without TLS. */
@@ -81,10 +82,13 @@ export class KafkaProxy {
     return endpoint;
   }
 
-  /** Prefers the same port in every run, because running clients reconnect to the one they know. */
+  /**
+   * Running clients reconnect to the port that they know. So it is the same in every run, and
+   * another one for another cluster.
+   */
   #listenFor(nodeId: number): Promise<Endpoint> {
-    const block = this.#bootstrapPort % BLOCK_COUNT;
-    const port = NODE_PORT_MIN + block * PORTS_PER_BLOCK + (nodeId % PORTS_PER_BLOCK);
+    const hash = createHash('sha256').update(`${this.#options.clusterId} ${this.#bootstrapPort}`);
+    const port = NODE_PORT_MIN + ((hash.digest().readUInt32BE() + nodeId) % NODE_PORT_COUNT);
     return this.#listen(port, () => [nodeId]).catch(() => this.#listen(0, () => [nodeId]));
   }
 

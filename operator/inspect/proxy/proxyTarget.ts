@@ -7,7 +7,7 @@ import { bundleOf, readSecret } from '../../observe/security.ts';
 import type { Findings } from '../findings.ts';
 import type { KafkaProxyOptions } from './kafkaProxy.ts';
 
-export interface ProxyTarget extends Pick<KafkaProxyOptions, 'nodeIds' | 'trust'> {
+export interface ProxyTarget extends Pick<KafkaProxyOptions, 'clusterId' | 'nodeIds' | 'trust'> {
   readonly namespace: string;
   readonly port: number;
   readonly podOf: (nodeId: number) => string;
@@ -31,6 +31,7 @@ export async function proxyTarget(
   const trust = hasTls ? { ca: ca ?? (await caOf(api, findings)), servername } : null;
   return {
     namespace,
+    clusterId: cluster.status?.clusterId ?? cluster.metadata.uid,
     nodeIds,
     trust,
     port: CLIENT_PORT,
