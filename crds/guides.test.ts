@@ -68,13 +68,15 @@ test.each([
   'kubernetes-external-access',
   'kubernetes-policies',
   'kubernetes-scaling',
+  'kubernetes-teams',
   'kubernetes-topics-users',
   'ingress',
   'monitoring',
 ])('the manifests and patches in docs/%s.md match the CRDs', (page) => {
   const examples = /(?<=```yaml\n)[^`]+|(?<=<<YAML\n)[^`]+(?=\nYAML)|(?<= -p ')[^']+/g;
   const objects = [...fs.readFileSync(`docs/${page}.md`, 'utf8').matchAll(examples)]
-    .map(([text]) => ({ kind: 'WalrusCluster', ...(parse(text) as { spec?: object }) }))
+    .flatMap(([text]) => text.split('\n---\n'))
+    .map((text) => ({ kind: 'WalrusCluster', ...(parse(text) as { spec?: object }) }))
     .filter((object) => object.kind in SCHEMAS && object.spec !== undefined);
   expect(objects).not.toEqual([]);
   expect(

@@ -9,6 +9,7 @@ import { duration } from '../node/config/kinds.ts';
 import { SETTINGS } from '../node/config/settings.ts';
 import {
   amounts,
+  annotations,
   defaulted,
   described,
   imageName,
@@ -82,6 +83,21 @@ const storage = object(
             oneOf(['Retain', 'Delete'], 'Retain'),
           ),
         }),
+      ),
+    ),
+    claimTemplate: Type.Optional(
+      described(
+        'Metadata of new volume claims. Existing claims keep theirs.',
+        object({
+          labels: Type.Optional(described("Further labels. The operator's own win.", labels())),
+          annotations: Type.Optional(described('Further annotations.', annotations())),
+        }),
+      ),
+    ),
+    locality: Type.Optional(
+      described(
+        "Overrides status.nodes[].volume. Local also lets the operator replace a disk whose host is gone, whatever label the volume names it by. Default: decided from each volume's node affinity and driver.",
+        oneOf(['Local', 'Network']),
       ),
     ),
     onLostDisk: Type.Optional(
@@ -352,7 +368,7 @@ export const spec = object(
       ),
     ),
     paused: described(
-      'Pauses reconciliation. The status and the PodDisruptionBudget are still updated.',
+      'Pauses reconciliation, so lost disks are not replaced either. The status and the PodDisruptionBudget are still updated.',
       Type.Boolean({ default: false }),
     ),
   },

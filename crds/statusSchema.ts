@@ -52,6 +52,12 @@ const nodeStatus = object({
     ),
   ),
   caughtUp: Type.Optional(described('Whether the node has caught up.', Type.Boolean())),
+  volume: Type.Optional(
+    described(
+      'Whether its volume goes with its host (Local) or outlives it. Drains treat Unknown as Local. See spec.storage.locality.',
+      oneOf(['Local', 'Network', 'Unknown']),
+    ),
+  ),
   diskSeen: Type.Optional(
     described(
       'Whether an operator of 0.7.0 or later has seen the node run on its disk. Until then, replacing a missing disk needs confirmation if it holds any last replica, or beside other failures.',

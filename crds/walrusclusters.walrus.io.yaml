@@ -219,6 +219,41 @@ spec:
                           default: Retain
                           description: Whether the volume claims are kept or deleted when the WalrusCluster is deleted. With Delete, they are also
                             deleted when you delete only its StatefulSet by hand, unless you use --cascade=orphan.
+                    claimTemplate:
+                      type: object
+                      description: Metadata of new volume claims. Existing claims keep theirs.
+                      properties:
+                        labels:
+                          type: object
+                          maxProperties: 32
+                          additionalProperties:
+                            type: string
+                            maxLength: 63
+                          x-kubernetes-validations:
+                            - rule: self.all(key, key.indexOf('/') <= 253 &&
+                                key.matches(r'^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$')
+                                && self[key].matches(r'^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$'))
+                              message: "must be labels: keys such as name or example.com/name, and values of up to 63 letters, digits and - _ . that
+                                begin and end with a letter or a digit"
+                          description: Further labels. The operator's own win.
+                        annotations:
+                          type: object
+                          maxProperties: 32
+                          additionalProperties:
+                            type: string
+                            maxLength: 1024
+                          x-kubernetes-validations:
+                            - rule: self.all(key, key.indexOf('/') <= 253 &&
+                                key.lowerAscii().matches(r'^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
+                              message: must be annotations with keys such as name or example.com/name
+                          description: Further annotations.
+                    locality:
+                      type: string
+                      enum:
+                        - Local
+                        - Network
+                      description: "Overrides status.nodes[].volume. Local also lets the operator replace a disk whose host is gone, whatever
+                        label the volume names it by. Default: decided from each volume's node affinity and driver."
                     onLostDisk:
                       type: string
                       enum:
@@ -1840,7 +1875,8 @@ spec:
                 paused:
                   default: false
                   type: boolean
-                  description: Pauses reconciliation. The status and the PodDisruptionBudget are still updated.
+                  description: Pauses reconciliation, so lost disks are not replaced either. The status and the PodDisruptionBudget are
+                    still updated.
             status:
               type: object
               required:
@@ -1926,6 +1962,14 @@ spec:
                       caughtUp:
                         type: boolean
                         description: Whether the node has caught up.
+                      volume:
+                        type: string
+                        enum:
+                          - Local
+                          - Network
+                          - Unknown
+                        description: Whether its volume goes with its host (Local) or outlives it. Drains treat Unknown as Local. See
+                          spec.storage.locality.
                       diskSeen:
                         type: boolean
                         description: Whether an operator of 0.7.0 or later has seen the node run on its disk. Until then, replacing a missing

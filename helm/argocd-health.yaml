@@ -30,6 +30,9 @@ data:
     if ready.status ~= "True" then
       return { status = healthOf[ready.reason] or "Degraded", message = ready.message }
     end
+    if conditions.Paused ~= nil and conditions.Paused.status == "True" then
+      return { status = "Suspended", message = conditions.Paused.message }
+    end
     if replicated ~= nil and replicated.status ~= "True" then
       return { status = "Progressing", message = replicated.message }
     end

@@ -7,7 +7,13 @@ const NAMESPACE = 'teams-e2e';
 const TEAMS = ['shop', 'billing'];
 const SHOP = { namespace: 'shop', prefixes: ['shop-'] };
 const BILLING = { namespace: 'billing', prefixes: ['billing-'] };
-const PASSWORD = '--user "$(cat /id/username)" --password-file /id/password';
+/** The image has no shell. */
+const RUN_EACH = `
+  const address = fs.readFileSync('/id/address', 'utf8');
+  for (const line of process.argv.slice(1)) {
+    const { stdout, stderr } = child_process.spawnSync('walrus', [...line.split(' '), '--addr', address]);
+    console.log(stdout + stderr + '===');
+  }`;
 let sea: TestedCluster;
 let podCount = 0;
 
@@ -36,15 +42,16 @@ function ownRules(team: string): object[] {
 async function inPod(
   team: string,
   commands: string[],
-  { user = `${team}-api`, login = PASSWORD } = {},
+  { user = `${team}-api`, login = `--user ${team}-api --password-file /id/password` } = {},
 ): Promise<string[]> {
   const name = `application-${(podCount += 1)}`;
-  const flags = `--addr "$(cat /id/address)" --tls-ca-file /id/ca.crt ${login}`;
-  const script = commands.map((each) => `walrus ${each} ${flags} 2>&1; echo ===`).join('\n');
+  const args = commands.map((each) => `${each} --tls-ca-file /id/ca.crt ${login}`);
   const volumeMounts = [{ name: 'id', mountPath: '/id' }];
   const spec = {
     restartPolicy: 'Never',
-    containers: [{ name: 'app', image: sea.image, command: ['sh', '-c', script], volumeMounts }],
+    containers: [
+      { name: 'app', image: sea.image, command: ['node', '-e', RUN_EACH], args, volumeMounts },
+    ],
     volumes: [{ name: 'id', secret: { secretName: `sea-user-${user}` } }],
   };
   await sea.kube.apply([

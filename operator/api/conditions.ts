@@ -110,6 +110,8 @@ export const CONDITION_REASONS = {
     Evacuating: 'Topics with one replica are moving off a cordoned host. Its eviction follows.',
     NoFreeSpace:
       'No other node can take those topics. Delete them, expand the volumes, or add a node.',
+    NodeNeverJoined:
+      'A new pod is stuck, and an operator of one namespace cannot see which drain waits. Fix the pod, or lower `spec.replicas`.',
     NodeLags:
       'A node on another host is not catching up. Add a free host, or replace its host first.',
     ReplicasMissing: 'The other nodes do not hold everything yet: see FullyReplicated and Ready.',

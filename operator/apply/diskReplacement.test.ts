@@ -56,7 +56,10 @@ const admin = {
 
 async function replace(action: Partial<typeof ACTION> = {}): Promise<readonly string[]> {
   const observed = {
-    cluster: { metadata: { namespace: 'ocean', name: 'sea' }, spec: { placement: {} } },
+    cluster: {
+      metadata: { namespace: 'ocean', name: 'sea' },
+      spec: { placement: {}, storage: {} },
+    },
   } as unknown as Observed;
   const remove = (path: string, { uid }: { uid: string }): Promise<void> =>
     Promise.resolve(void done.push(`delete ${path.split('/').slice(-2).join('/')} ${uid}`));

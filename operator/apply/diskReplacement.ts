@@ -97,7 +97,7 @@ async function giveUp(
 ): Promise<void> {
   const { api, admin, leader } = tools;
   const { isByWord, diskId } = action;
-  if (!isByWord && action.isHostGone && !(await isHostStillGone(api, action))) {
+  if (!isByWord && action.isHostGone && !(await isHostStillGone(api, cluster, action))) {
     throw new AdminRefusal('HostIsBack', `the host of node ${action.ordinal} is back`);
   }
   const { isLost, blocked } = await admin.markDiskLost(leader, diskId, false);
@@ -124,10 +124,13 @@ function checkSpare(
 
 async function isHostStillGone(
   api: ReplacementTools['api'],
+  { spec }: WalrusCluster,
   { claim }: Replacement,
 ): Promise<boolean> {
   const volume = claim?.volumeName ?? null;
-  return volume !== null && (await volumeView(api, volume)).state === 'HostGone';
+  return (
+    volume !== null && (await volumeView(api, volume, spec.storage.locality)).state === 'HostGone'
+  );
 }
 
 function lastCopies({ ordinal }: Replacement, diskId: string, count: number): string {

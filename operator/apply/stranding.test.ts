@@ -1,6 +1,7 @@
 import { expect, test } from '@jest/globals';
 import { KubeError } from '../kube/api.ts';
 import type { Json, KubeApi } from '../kube/api.ts';
+import { Cordons } from '../observe/cordons.ts';
 import { ModelCluster } from '../plan/testing/model.ts';
 import { settle } from '../plan/testing/randomRuns.ts';
 import { checkReturn } from './stranding.ts';
@@ -23,7 +24,9 @@ function apiWith(key: string, hostSpec: Json): Pick<KubeApi, 'request'> {
 async function check(api: Pick<KubeApi, 'request'>): Promise<void> {
   const cluster = new ModelCluster(3);
   settle(cluster);
-  await checkReturn(api, cluster.observe(), 2);
+  const observed = cluster.observe();
+  const localities = await new Cordons(api).localities(observed);
+  await checkReturn(api, { ...observed, localities }, 2);
 }
 
 test('checkReturn() rejects the restart of a pod whose volume is on a cordoned host', async () => {

@@ -27,7 +27,7 @@ export async function checkReturn(
   await checkSlot(api, observed, { nodeName, volumeName });
   const host = await visibleHost(api, nodeName);
   const why = host === undefined ? null : whyUnfit(host, cluster.spec.placement);
-  if (why === null || (await volumeView(api, volumeName)).host === null) return;
+  if (why === null || observed.localities?.get(ordinal)?.verdict !== 'Local') return;
   throw new AdminRefusal(
     'WouldBeStranded',
     `its volume is on the host ${nodeName}, which ${why}. Undo that, or ${moveAdvice(cluster)}`,
@@ -43,7 +43,7 @@ async function checkSlot(
   const count = pods.filter((pod) => pod.nodeName === nodeName).length;
   const { nodesPerHost, allowSharedHosts } = cluster.spec.placement;
   if (count <= (nodesPerHost ?? (allowSharedHosts ? Infinity : 1))) return;
-  const { host, state } = await volumeView(api, volumeName);
+  const { host, state } = await volumeView(api, volumeName, cluster.spec.storage.locality);
   // Without the field, an unreadable volume must not keep a cluster from ending allowSharedHosts.
   const isPresumedLocal = state === 'Forbidden' && nodesPerHost !== undefined;
   if (host === null && !isPresumedLocal) return;

@@ -3,9 +3,14 @@
  * StatefulSet, so the plan leaves it as it is until the StatefulSet is replaced.
  */
 import { MOVE_ANNOTATION, requestedMove } from '../api/move.ts';
-import type { WalrusCluster } from '../api/walrusCluster.ts';
+import { GROUP, type WalrusCluster } from '../api/walrusCluster.ts';
 import { compareAmounts } from './quantity.ts';
 import type { KubernetesObject } from './types.ts';
+
+/** `spec.storage.claimTemplate` as JSON, which tells it from what others have added. */
+const TEMPLATE_ANNOTATION = `${GROUP}/claim-template`;
+
+type Metadata = NonNullable<WalrusCluster['spec']['storage']['claimTemplate']>;
 
 export interface NewVolume {
   readonly size: string;
@@ -13,10 +18,12 @@ export interface NewVolume {
   readonly storageClassName?: string | undefined;
   /** The move that its claim is marked with. */
   readonly move?: string | undefined;
+  /** As in TEMPLATE_ANNOTATION. */
+  readonly template?: string | undefined;
 }
 
 interface ClaimTemplate {
-  readonly metadata: { readonly annotations?: Readonly<Record<string, string>> };
+  readonly metadata: Metadata;
   readonly spec: {
     readonly accessModes: readonly string[];
     readonly storageClassName?: string;
@@ -33,8 +40,9 @@ function templatesOf(set: Readonly<Record<string, unknown>>): readonly ClaimTemp
 
 /** Returns the volume that new nodes should get. */
 export function wantedVolume(cluster: WalrusCluster): NewVolume {
-  const { size, storageClassName } = cluster.spec.storage;
-  return { size, storageClassName, move: requestedMove(cluster) };
+  const { size, storageClassName, claimTemplate } = cluster.spec.storage;
+  const template = claimTemplate && JSON.stringify(claimTemplate);
+  return { size, storageClassName, move: requestedMove(cluster), template };
 }
 
 /** @returns null for a StatefulSet without volumes, which the operator has not made. */
@@ -42,13 +50,14 @@ export function newVolumeOf(set: Readonly<Record<string, unknown>>): NewVolume |
   const [template] = templatesOf(set);
   if (template === undefined) return null;
   const { storageClassName, resources } = template.spec;
-  const move = template.metadata.annotations?.[MOVE_ANNOTATION];
-  return { size: resources.requests.storage, storageClassName, move };
+  const { [MOVE_ANNOTATION]: move, [TEMPLATE_ANNOTATION]: json } =
+    template.metadata.annotations ?? {};
+  return { size: resources.requests.storage, storageClassName, move, template: json };
 }
 
 export function withNewVolume(
   set: KubernetesObject,
-  { size, storageClassName, move }: NewVolume,
+  { size, storageClassName, move, template: json }: NewVolume,
 ): KubernetesObject {
   const volumeClaimTemplates = templatesOf(set).map((template) => {
     const resources = { requests: { storage: size } };
@@ -56,10 +65,26 @@ export function withNewVolume(
     const ofClass = storageClassName === undefined ? {} : { storageClassName };
     const ofMove = move === undefined ? {} : { [MOVE_ANNOTATION]: move };
     const annotations = { ...template.metadata.annotations, ...ofMove };
-    const metadata = { ...template.metadata, annotations };
+    const metadata = withTemplate({ ...template.metadata, annotations }, json);
     return { ...template, metadata, spec: { accessModes, ...ofClass, resources } };
   });
   return { ...set, spec: { ...(set['spec'] as object), volumeClaimTemplates } };
+}
+
+function withTemplate(own: Metadata, json: string | undefined): Metadata {
+  if (json === undefined) return own;
+  const { labels, annotations = {} } = JSON.parse(json) as Metadata;
+  // The operator would take these for its own records.
+  const foreign = Object.entries(annotations).filter(([key]) => !key.startsWith(`${GROUP}/`));
+  return {
+    ...own,
+    labels: { ...labels, ...own.labels },
+    annotations: {
+      ...Object.fromEntries(foreign),
+      ...own.annotations,
+      [TEMPLATE_ANNOTATION]: json,
+    },
+  };
 }
 
 /** The mark of a move that is no longer requested makes no difference. */
@@ -67,6 +92,7 @@ export function isSameVolume(present: NewVolume, wanted: NewVolume): boolean {
   return (
     compareAmounts(present.size, wanted.size) === 0 &&
     present.storageClassName === wanted.storageClassName &&
+    present.template === wanted.template &&
     present.move === (wanted.move ?? present.move)
   );
 }

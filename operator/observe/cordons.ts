@@ -1,16 +1,17 @@
-/** Finds the hosts whose drain may be waiting for the disruption budget. */
+/** Finds the hosts whose drain may be waiting for the budget, and what they take along. */
 import { LAGGARD_ANNOTATION, drainNoteOf } from '../api/drainNotes.ts';
 import { isKubeError } from '../kube/api.ts';
 import type { KubeApi } from '../kube/api.ts';
 import { collectionPath, kindOf } from '../kube/paths.ts';
-import { budgetOf, isInForce } from '../plan/replication/budget.ts';
+import { budgetOf, hasStuckNewcomer, isInForce } from '../plan/replication/budget.ts';
 import { hasSoleReplicas } from '../plan/replication/report.ts';
 import { isCordoned } from './drainingHosts.ts';
 import { readHost } from './hostAddresses.ts';
 import { takesPods, whyUnfit } from './hostFit.ts';
 import type { Host } from './hostFit.ts';
-import type { CordonView, Observed } from './types.ts';
-import { volumeScope } from './volumes.ts';
+import { type Volume, localityOf } from './locality.ts';
+import type { CordonView, Observed, VolumeLocality } from './types.ts';
+import { readVolume } from './volumes.ts';
 
 /**
  * An operator of one namespace may not read hosts, and its denied requests would raise an alert.
@@ -19,12 +20,12 @@ const FORBIDDEN_PAUSE_MS = 600_000;
 /** How many hosts are searched for a free one. It exceeds the limit of `spec.replicas`. */
 const SEARCHED_HOSTS_MAX = 200;
 /** The entries of deleted claims are not removed one by one. */
-const SCOPE_COUNT_MAX = 10_000;
+const VOLUME_COUNT_MAX = 10_000;
 
 export class Cordons {
   readonly #api: Pick<KubeApi, 'request'>;
   /** By the UID of a bound claim. */
-  readonly #scopes = new Map<string, 'Host' | 'Zone' | null>();
+  readonly #volumes = new Map<string, Volume | null>();
   #forbiddenUntilMs = 0;
 
   constructor(api: Pick<KubeApi, 'request'>) {
@@ -33,13 +34,33 @@ export class Cordons {
 
   /** Makes no request for a cluster that can spare any host. @throws {KubeError} */
   async of(observed: Observed): Promise<CordonView | undefined> {
-    if (!mayBlockDrains(observed) || observed.nowMs < this.#forbiddenUntilMs) return undefined;
+    if (!mayBlockDrains(observed)) return undefined;
+    return await this.#ifAllowed(observed, async () => ({
+      hosts: await this.#cordoned(observed),
+      hasFreeHost: await this.#hasFreeHost(observed),
+    }));
+  }
+
+  /** Reads each volume once. @throws {KubeError} */
+  async localities(observed: Observed): Promise<ReadonlyMap<number, VolumeLocality>> {
+    if (this.#volumes.size > VOLUME_COUNT_MAX) this.#volumes.clear();
+    const { locality } = observed.cluster.spec.storage;
+    const found = new Map<number, VolumeLocality>();
+    for (const { ordinal, uid, volumeName } of observed.claims) {
+      if (volumeName === null) continue;
+      if (!this.#volumes.has(uid))
+        await this.#ifAllowed(observed, async () =>
+          this.#volumes.set(uid, await readVolume(this.#api, volumeName)),
+        );
+      found.set(ordinal, localityOf(this.#volumes.get(uid) ?? null, locality));
+    }
+    return found;
+  }
+
+  async #ifAllowed<T>(observed: Observed, read: () => Promise<T>): Promise<T | undefined> {
+    if (observed.nowMs < this.#forbiddenUntilMs) return undefined;
     try {
-      return {
-        hosts: await this.#cordoned(observed),
-        volumeScopes: await this.#volumeScopes(observed),
-        hasFreeHost: await this.#hasFreeHost(observed),
-      };
+      return await read();
     } catch (error) {
       if (!isKubeError(error, 403)) throw error;
       this.#forbiddenUntilMs = observed.nowMs + FORBIDDEN_PAUSE_MS;
@@ -58,18 +79,6 @@ export class Cordons {
         cordoned.push(name);
     }
     return cordoned;
-  }
-
-  async #volumeScopes({ claims }: Observed): Promise<CordonView['volumeScopes']> {
-    if (this.#scopes.size > SCOPE_COUNT_MAX) this.#scopes.clear();
-    const scopes = new Map<number, 'Host' | 'Zone'>();
-    for (const { ordinal, uid, volumeName } of claims) {
-      if (volumeName === null) continue;
-      if (!this.#scopes.has(uid)) this.#scopes.set(uid, await volumeScope(this.#api, volumeName));
-      const scope = this.#scopes.get(uid) ?? null;
-      if (scope !== null) scopes.set(ordinal, scope);
-    }
-    return scopes;
   }
 
   async #hasFreeHost(observed: Observed): Promise<boolean> {
@@ -92,5 +101,5 @@ function mayBlockDrains(observed: Observed): boolean {
   const budget = budgetOf(observed)?.object;
   if (observed.pods.length < 2) return false;
   const isOpen = isInForce(budget, 'Open') || isInForce(budget, 'Unguarded');
-  return !isOpen || hasSoleReplicas(observed.admin.cluster);
+  return !isOpen || hasStuckNewcomer(observed) || hasSoleReplicas(observed.admin.cluster);
 }

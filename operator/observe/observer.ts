@@ -110,7 +110,7 @@ export class Observer {
       pods,
       claims,
       expandable: await expandableClasses(this.#options.api, cluster, claims),
-      volumes: await strandedVolumes(this.#options.api, pods, claims, cluster.spec.placement),
+      volumes: await strandedVolumes(this.#options.api, pods, claims, cluster.spec),
       security,
       ...(await checkStoreSecrets(this.#options.api, cluster)),
       hosts: await hostAddresses(this.#options.api, cluster, pods),
@@ -126,6 +126,7 @@ export class Observer {
       ...observed,
       drainingHosts: await drainingHosts(this.#options.api, observed),
       cordons: await this.#cordons.of(observed),
+      localities: await this.#cordons.localities(observed),
       retainedVolumes: await retainedVolumes(this.#options.api, observed),
     };
   }

@@ -13,7 +13,7 @@ import { awaitsVolume } from '../plan/volumes/retainedVolumes.ts';
 import { takesPods } from './hostFit.ts';
 import type { Observed, RetainedVolume } from './types.ts';
 import { hostOfVolume } from './volumes.ts';
-import type { Volume } from './volumes.ts';
+import type { Volume } from './locality.ts';
 
 type Requests = Pick<KubeApi, 'request'>;
 
@@ -66,7 +66,7 @@ async function freeHostOf(
   volume: Marked,
 ): Promise<string | null> {
   const { placement } = cluster.spec;
-  const host = await hostOfVolume(api, volume);
+  const host = await hostOfVolume(api, volume, cluster.spec.storage.locality);
   if (host === undefined || !takesPods(host, placement)) return null;
   const { name } = host.metadata;
   const limit = placement.nodesPerHost ?? (placement.allowSharedHosts ? Infinity : 1);

@@ -133,6 +133,13 @@ export interface ClaimView {
   readonly isDeleting: boolean;
 }
 
+export interface VolumeLocality {
+  /** Local: the volume goes with its host. Network: it outlives it. */
+  readonly verdict: 'Local' | 'Network' | 'Unknown';
+  /** It is tied to one host, and may be given up without confirmation. */
+  readonly isCertain: boolean;
+}
+
 /** The volume of a pod that finds no host. */
 export interface VolumeView {
   readonly name: string;
@@ -140,9 +147,10 @@ export interface VolumeView {
   readonly host: string | null;
   /**
    * HostGone: Kubernetes has no such host any more. A host that is not ready is there. Missing: the
-   * volume itself does not exist. Forbidden: the operator may not look.
+   * volume itself does not exist. Forbidden: the operator may not look. HostUnmatched: as
+   * HostGone, but by a label that is not known to name one host.
    */
-  readonly state: 'Present' | 'HostGone' | 'Missing' | 'Forbidden';
+  readonly state: 'Present' | 'HostGone' | 'HostUnmatched' | 'Missing' | 'Forbidden';
   /** Present if its host accepts the pod, which is therefore about to be scheduled. */
   readonly isHostUsable?: true;
 }
@@ -231,8 +239,6 @@ export interface SecurityView {
 export interface CordonView {
   /** The hosts of pods that are cordoned, or tainted or deleted to the same effect. */
   readonly hosts: readonly string[];
-  /** By ordinal. Host: the volume goes with its host. Zone: it outlives it. Absent: unknown. */
-  readonly volumeScopes: ReadonlyMap<number, 'Host' | 'Zone'>;
   /** Whether a host without a node could take one. Only looked up while a node lags. */
   readonly hasFreeHost: boolean;
 }
@@ -258,6 +264,8 @@ export interface Observed {
   readonly claims: readonly ClaimView[];
   /** The volumes of pods that find no host, by ordinal. */
   readonly volumes: ReadonlyMap<number, VolumeView>;
+  /** Of the bound claims, by ordinal. */
+  readonly localities?: ReadonlyMap<number, VolumeLocality>;
   /**
    * Whether a StorageClass lets volumes grow, by name. Only classes of volumes that are smaller
    * than wanted, and only if the operator may read them.

@@ -1,7 +1,8 @@
 import { describe, expect, test } from '@jest/globals';
 import { KubeError } from '../kube/api.ts';
 import type { Json, KubeRequest } from '../kube/api.ts';
-import { volumeScope, volumeView } from './volumes.ts';
+import { localityOf } from './locality.ts';
+import { volumeView } from './volumes.ts';
 
 const HOSTNAME = 'kubernetes.io/hostname';
 const TOPOLVM = 'topology.topolvm.io/node';
@@ -39,7 +40,10 @@ describe('the volume of a pod that finds no host', () => {
     ['several hosts can use it', bound(HOSTNAME, 'h2', 'h3'), { host: null, state: 'Present' }],
     ['every host can use it', { spec: {} }, { host: null, state: 'Present' }],
   ])('%s', async (_, volume, expected) => {
-    expect(await volumeView(serving(volume, ['h1']), 'v1')).toEqual({ name: 'v1', ...expected });
+    expect(await volumeView(serving(volume, ['h1']), 'v1', undefined)).toEqual({
+      name: 'v1',
+      ...expected,
+    });
   });
 
   test.each([
@@ -47,20 +51,37 @@ describe('the volume of a pod that finds no host', () => {
     [403, 'Forbidden'],
   ])('an answer of %i is no proof', async (status, state) => {
     const api = serving(new KubeError(status, '', 'no'));
-    expect(await volumeView(api, 'v1')).toEqual({ name: 'v1', host: null, state });
+    expect(await volumeView(api, 'v1', undefined)).toEqual({ name: 'v1', host: null, state });
   });
 
   test('without an answer, nothing is known', async () => {
     const api = serving(new KubeError(0, '', 'no answer'));
-    await expect(volumeView(api, 'v1')).rejects.toThrow('no answer');
+    await expect(volumeView(api, 'v1', undefined)).rejects.toThrow('no answer');
   });
 });
 
 test.each([
-  [TOPOLVM, 'Host'],
-  ['topology.ebs.csi.aws.com/zone', 'Zone'],
-  ['local.example.com/node', null],
-])('a CSI volume that is bound by %s has the scope %s', async (key, scope) => {
-  const volume = { spec: { ...(bound(key, 'a')['spec'] as object), csi: {} } };
-  expect(await volumeScope(serving(volume), 'v1')).toBe(scope);
+  [undefined, 'HostUnmatched'],
+  ['Local', 'HostGone'],
+  ['Network', 'Present'],
+] as const)('with the locality %s, a host of an unknown label is %s', async (locality, state) => {
+  const api = serving(bound('openebs.io/nodeid', 'h2'), ['h1']);
+  expect(await volumeView(api, 'v1', locality)).toMatchObject({ state });
+});
+
+test.each([
+  ['topolvm.io', TOPOLVM, 'Local', true],
+  ['zfs.csi.openebs.io', 'openebs.io/nodeid', 'Local', false],
+  ['localdisk.csi.acstor.io', null, 'Local', false],
+  ['hostPath', null, 'Local', false],
+  ['ebs.csi.aws.com', 'topology.ebs.csi.aws.com/zone', 'Network', false],
+  ['csi.hetzner.cloud', 'csi.hetzner.cloud/location', 'Network', false],
+  ['awsElasticBlockStore', 'topology.kubernetes.io/zone', 'Network', false],
+  ['rook-ceph.rbd.csi.ceph.com', null, 'Network', false],
+  ['other.example.com', null, 'Unknown', false],
+])('a volume of %s that is bound by %s is %s', (driver, key, verdict, isCertain) => {
+  const source = driver.includes('.') ? { csi: { driver } } : { [driver]: {} };
+  const spec = { ...(key === null ? {} : (bound(key, 'a')['spec'] as object)), ...source };
+  expect(localityOf({ spec }, undefined)).toEqual({ verdict, isCertain });
+  expect(localityOf({ spec }, 'Network')).toEqual({ verdict: 'Network', isCertain: false });
 });

@@ -16,6 +16,7 @@ import {
   isLongUnknown,
   unreadableRecords,
 } from './replication/fullyReplicated.ts';
+import { isRoutine } from './routine.ts';
 import { isRejoining } from './volumes/rejoining.ts';
 import { awaited, hasLeft, isRevisionKnown } from './situation.ts';
 import type { Situation } from './situation.ts';
@@ -67,7 +68,7 @@ export function conditionsOf(
       ? [
           'True',
           'SpecPaused',
-          'spec.paused is set: the operator only maintains the disruption budget',
+          'spec.paused is set: the cluster will not heal, and the operator only maintains the disruption budget',
         ]
       : ['False', 'NotPaused', ''],
   };
@@ -141,10 +142,15 @@ function notServing(situation: Situation, operation: Operation | null): Judgemen
     const mayServe = places.every(({ pod }) => pod?.isReady === true);
     return [mayServe ? 'Unknown' : 'False', 'NodesUnreachable', `${problem}. ${why}`];
   }
-  const step = whatIsDone(situation, operation, missing);
+  const step = whatIsDone(situation, operation, missing) ?? routineStep(situation, operation);
   // No operation makes progress without a quorum.
   if (step !== null && recoveryAdvice(situation) === '') return ['False', 'InProgress', step];
   return ['False', 'NodesNotReady', whoDoesNotServe(situation, missing)];
+}
+
+function routineStep(situation: Situation, operation: Operation | null): string | null {
+  const missing = situation.places.filter((place) => !place.isWhole && !hasLeft(place));
+  return operation !== null && isRoutine(situation, operation, missing) ? operation.step : null;
 }
 
 /** The nodes do not serve because the operator changes them; null: for another reason. */

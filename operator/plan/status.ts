@@ -33,6 +33,7 @@ export function statusOf(desired: Desired, observed: Observed, plan: Plan): Walr
     nodes: places.map((place) => ({
       ...nodeStatus(observed, place),
       ...(isDiskSeen(observed, place) && { diskSeen: true }),
+      ...volumeOf(observed, place),
       ...holdOf(observed, place),
     })),
     bootstrapServers: bootstrapAddressOf(cluster),
@@ -63,6 +64,14 @@ function nodeStatus(
     ...(member === null ? {} : { role: member.role, caughtUp: member.isCaughtUp }),
     ...(member === null || member.zone === '' ? {} : { zone: member.zone }),
   };
+}
+
+function volumeOf(
+  { localities }: Observed,
+  { ordinal }: Place,
+): Pick<WalrusClusterStatus['nodes'][number], 'volume'> {
+  const found = localities?.get(ordinal);
+  return found === undefined ? {} : { volume: found.verdict };
 }
 
 function holdOf(observed: Observed, place: Place): { readonly diskMissingSince?: string } {

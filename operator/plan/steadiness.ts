@@ -21,7 +21,8 @@ export function staysReady(situation: Situation): boolean {
   return leader !== null || isElecting(situation);
 }
 
-function isServing({ pod, node, member }: Place): boolean {
+/** It may trail. */
+export function isServing({ pod, node, member }: Place): boolean {
   if (pod?.isReady !== true || pod.isDeleting || member?.isAlive !== true) return false;
   // The other nodes vouch for one that has not answered the operator.
   return node === null || node.phase === 'Serving' || member.degraded !== undefined;

@@ -489,7 +489,7 @@ export const OPERATOR_BUGS: readonly OperatorBug[] = [
       },
       {
         file: 'operator/plan/volumes/lostDisk.ts',
-        find: 'if (others.some(({ isWhole }) => !isWhole)) {',
+        find: 'if (others.some((other) => other.member !== null && !other.isWhole)) {',
         replace: 'if (others.length === 0) {',
       },
       NO_DISK_NEEDED,

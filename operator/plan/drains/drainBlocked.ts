@@ -5,7 +5,7 @@ import { isMoving } from '../../api/move.ts';
 import { listed } from '../../api/text.ts';
 import { kubectl } from '../../desired/names.ts';
 import { replicatedAndSpread } from '../hosts/hostVerdict.ts';
-import { budgetFor } from '../replication/budget.ts';
+import { budgetFor, hasStuckNewcomer } from '../replication/budget.ts';
 import type { Place, Situation } from '../situation.ts';
 import { turnOf } from './drains.ts';
 import { laggardOf, whyLaggardStays } from './laggard.ts';
@@ -15,12 +15,21 @@ import { cordonedPlaces, hostMates, isSpare } from './spareHosts.ts';
 type Blocked = Judgement<'DrainBlocked'>;
 
 const NOT_BLOCKED: Blocked = ['False', 'NotBlocked', ''];
+const BY_NEWCOMER: Blocked = [
+  'True',
+  'NodeNeverJoined',
+  'A pod that never joined uses up the disruption budget, and the operator may not read hosts. Fix that pod, or lower spec.replicas',
+];
 
 /** Judges the drains that may be waiting. */
 export function drainBlocked(situation: Situation): Blocked {
   const { cordons, cluster } = situation.observed;
   const state = budgetFor(situation, []);
-  if (state === 'Open' || state === 'Unguarded') return NOT_BLOCKED;
+  if (state === 'Unguarded') return NOT_BLOCKED;
+  if (state === 'Open')
+    return cordons === undefined && hasStuckNewcomer(situation.observed)
+      ? BY_NEWCOMER
+      : NOT_BLOCKED;
   if (cordons === undefined)
     return ['Unknown', 'HostsUnknown', 'The operator has not read the hosts'];
   const waiting = cordonedPlaces(situation).filter(

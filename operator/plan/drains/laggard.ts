@@ -78,12 +78,13 @@ function isDue(situation: Situation, { sinceMs }: Laggard): boolean {
 
 /** Says why the operator leaves a laggard on its host; null if it moves it in time. */
 export function whyLaggardStays({ observed }: Situation, ordinal: number): string | null {
-  const { cluster, cordons } = observed;
+  const { cluster, cordons, localities } = observed;
   if (cluster.spec.paused) return 'spec.paused is set';
   if (cluster.spec.storage.onLostDisk === 'Manual') return 'spec.storage.onLostDisk is Manual';
   if (sharesHosts(cluster)) return 'hosts are shared';
-  if (cordons?.volumeScopes.get(ordinal) !== 'Host') return 'its volume is not local';
-  return cordons.hasFreeHost ? null : 'no host is free';
+  if (localities?.get(ordinal)?.isCertain !== true)
+    return 'its volume is not known to be local (see spec.storage.locality)';
+  return cordons?.hasFreeHost === true ? null : 'no host is free';
 }
 
 /** Plans the move of a laggard to another host; null if none is due. */

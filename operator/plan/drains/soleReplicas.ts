@@ -19,7 +19,7 @@ export function guardsSoleReplicas({ observed, places }: Situation): boolean {
   if (cordons === undefined || !hasSoleReplicas(admin.cluster)) return false;
   if ([...admin.nodes.values()].some(({ evacuating }) => evacuating === undefined)) return false;
   if (new Set(pods.map(({ nodeName }) => nodeName)).size < 2) return false;
-  return places.some(({ ordinal }) => cordons.volumeScopes.get(ordinal) !== 'Zone');
+  return places.some(({ ordinal }) => observed.localities?.get(ordinal)?.verdict !== 'Network');
 }
 
 /** Whether a node holds no sole replica, and gets none under any metadata leader. */

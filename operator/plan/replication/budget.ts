@@ -18,7 +18,12 @@ import type { ChildView, Observed, PodView } from '../../observe/types.ts';
 import type { Answers } from '../answers.ts';
 import { isDue, keyOf } from '../children.ts';
 import { contains } from '../containment.ts';
-import { guardsSoleReplicas, withoutUnreplicated } from '../drains/soleReplicas.ts';
+import {
+  awaitsEvacuation,
+  guardsSoleReplicas,
+  withoutUnreplicated,
+} from '../drains/soleReplicas.ts';
+import { cordonedPlaces } from '../drains/spareHosts.ts';
 import { replicatedAndSpread, whyHostsUnknown } from '../hosts/hostVerdict.ts';
 import { failureCount } from '../hosts/lostHost.ts';
 import { catchUpTimeoutMs } from '../rollout/rolling.ts';
@@ -58,9 +63,26 @@ export function budgetFor(situation: Situation, steps: readonly Step[]): BudgetS
   if (locksBudget(steps)) return 'Closed';
   const isSingle = observed.cluster.spec.replicas === 1 && places.length <= 1;
   if (bootstrapDisk === null || isSingle) return 'Unguarded';
+  if (needsExemption(situation)) return 'Closed';
   const isReplicated = replicatedAndSpread(withoutUnreplicated(situation))[0] === 'True';
   if (isReplicated && !isMoving(observed.cluster) && !guardsSoleReplicas(situation)) return 'Open';
   return canSpareUnready(situation) ? 'UnreadyOnly' : 'Closed';
+}
+
+/** Whether a pod has not joined, and is not about to. Kubernetes counts it as disrupted. */
+export function hasStuckNewcomer({ pods, admin: { cluster }, nowMs }: Observed): boolean {
+  return pods.some(
+    ({ ordinal, isReady, trouble, createdAtMs }) =>
+      !isReady &&
+      (trouble !== null || nowMs - createdAtMs > STUCK_MS) &&
+      cluster?.nodes.some(({ nodeId }) => nodeId === ordinal) === false,
+  );
+}
+
+/** Such a pod uses up an open budget, so a drain gets through only by an exemption. */
+function needsExemption(situation: Situation): boolean {
+  if (!hasStuckNewcomer(situation.observed)) return false;
+  return cordonedPlaces(situation).some(({ pod }) => pod?.isReady === true);
 }
 
 /** Whether the unready members are one failure, are stuck, and have disks that can be replaced. */
@@ -143,6 +165,10 @@ function restartUnder(
   step: Step & { readonly risky: Restart },
 ): Step {
   if (BUDGETS[state].maxUnavailable > 0) return step;
+  const drained = cordonedPlaces(situation).filter(
+    ({ ordinal, isWhole }) => isWhole && ordinal === step.risky.ordinal,
+  );
+  if (awaitsEvacuation(situation, drained)) return held(step, DRAIN_FIRST);
   if (awaitsReplicas(withoutUnreplicated(situation), step.risky)) {
     return held(step, `see FullyReplicated (${replicatedAndSpread(situation)[1]})`);
   }

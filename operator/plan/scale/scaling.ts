@@ -33,6 +33,7 @@ export function scale(situation: Situation): Step | null {
   // Members, or volumes of an earlier cluster. With fewer nodes, some of the data would be out of
   // reach.
   if (bootstrapDisk !== null && replicas < held) return to(statefulSet, held);
+  if (competesForHost(situation)) return takingBack(statefulSet);
   if (wanted >= replicas) return grow(situation, statefulSet, wanted);
   return isTakenBack(situation)
     ? takingBack(statefulSet)
@@ -90,6 +91,14 @@ function awaitTemplate(situation: Situation, statefulSet: StatefulSetView): Step
     isAside: true,
     isLast: false,
   };
+}
+
+/** A new pod could take the host that a member needs. It is added again once all members serve. */
+function competesForHost(situation: Situation): boolean {
+  if (isMoving(situation.observed.cluster) || !isTakenBack(situation)) return false;
+  return situation.places.some(
+    ({ member, pod }) => member !== null && pod?.trouble === 'Unschedulable',
+  );
 }
 
 /** Whether the last node cannot be about to join, because its claim is unbound. */

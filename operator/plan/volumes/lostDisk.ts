@@ -245,7 +245,7 @@ function whyOthersNotReady(situation: Situation, member: MemberStatus): string |
     return "The last disk of a host is replaced once one of that host's nodes has returned";
   // By host, the nodes that were replaced first may be refilling, so only the report decides.
   const others = isByHost ? [] : places.filter(({ ordinal }) => ordinal !== member.nodeId);
-  if (others.some(({ isWhole }) => !isWhole)) {
+  if (others.some((other) => other.member !== null && !other.isWhole)) {
     return 'The operator replaces a disk only while all other nodes serve';
   }
   const need = whyNeeded(ofReplicatedTopics(observed.admin.cluster), member.diskId, isByHost);
@@ -274,6 +274,8 @@ export function whyStranded(situation: Situation, ordinal: number): string | nul
   if (stranded === undefined) return null;
   const what = whatIsMissing(situation, stranded);
   if (what === null) return null;
+  if (situation.observed.cluster.spec.paused)
+    return `${what}. It gets no new disk while spec.paused is set`;
   const refusal = whyRefused(situation, stranded);
   const done = refusal ?? 'The node gets a new disk';
   if (situation.leader !== null && confirmationOf(situation, stranded) !== null)
@@ -294,6 +296,8 @@ function whatIsMissing({ observed }: Situation, { pod, absence }: Stranded): str
       return `${waits}. The operator is not allowed to see whether its host still exists`;
     case 'HostGone':
       return `${waits}, whose host ${host} is no longer part of Kubernetes`;
+    case 'HostUnmatched':
+      return `${waits}, whose node affinity (${host}) matches no host. Set spec.storage.locality to Local, and such disks are replaced without confirmation`;
     case 'Empty':
       return `${pod.name} has failed (DISK_REFUSED): its volume ${volumeName} is empty, or not mounted on the host`;
     case 'Unwritable':
