@@ -1,6 +1,5 @@
 /** On the metadata leader: finds the unwell nodes (U1), and degrades them if that can help (U6). */
 import { LogThrottle } from '../../../base/scheduling/logThrottle.ts';
-import type { Clock } from '../../../base/system/clock.ts';
 import type { Logger } from '../../../base/system/log.ts';
 import type { NodeId } from '../../../base/units.ts';
 import type { Symptom } from '../../../protocol/peer/health.ts';
@@ -23,7 +22,6 @@ const SEVERE_PAUSED_MS_MIN = 0.75 * WINDOW_MS;
 const LOG_INTERVAL_MS = 60_000;
 
 export interface AssessorOptions {
-  readonly clock: Clock;
   readonly logger: Logger;
   readonly rpc: PeerRpc;
   readonly self: { readonly nodeId: NodeId };
@@ -52,9 +50,9 @@ export class Assessor {
    * Call it with each sample while any node loses time.
    * @param running - The nodes that some live node hears.
    */
-  assess(observations: Observations, running: readonly number[]): void {
-    const { clock, metadata } = this.#options;
-    this.#nowMs = clock.monotonicMs();
+  assess(observations: Observations, running: readonly number[], nowMs: number): void {
+    const { metadata } = this.#options;
+    this.#nowMs = nowMs;
     this.#saturation.poll(metadata.state.nodes.values(), this.#nowMs);
     this.#updateUnheard(observations.nodeIds, running);
     const unwell = this.#findUnwell(observations);

@@ -115,3 +115,17 @@ test('the busiest node of a crowded host is degraded neither in a burst nor afte
   }
   expect(leader!.parts!.bounds.recent).toEqual(['WithheldDegradations']);
 });
+
+test('a verdict is sent although time passes during a sample', async () => {
+  const cluster = await started();
+  const { clock, parts } = metadataLeader(cluster)!;
+  let passedMs = 0;
+  clock!.monotonicMs = () => cluster.scheduler.nowMs + passedMs;
+  jest.spyOn(parts!.storage, 'syncAgeMs', 'get').mockImplementation(() => {
+    passedMs += 2;
+    return 0;
+  });
+  cluster.network.jam(cluster.machines[2]!.address);
+  await cluster.run(6000);
+  expect(cluster.machines[1]!.parts!.health.isDegraded(3)).toBe(true);
+});

@@ -4,7 +4,7 @@
  * a node that is much worse than the others. Safety depends on none of this.
  */
 import { supports } from '../../../base/cluster/features.ts';
-import type { Timer } from '../../../base/system/clock.ts';
+import type { Clock, Timer } from '../../../base/system/clock.ts';
 import { WalrusError, isWalrusError } from '../../../base/errors.ts';
 import type { PeerTransport } from '../../../base/system/network.ts';
 import { untilNextMultiple } from '../../../base/scheduling/timeGrid.ts';
@@ -40,6 +40,7 @@ const RECONNECT_MS = 3000;
 export const HANDOVER_MS_MAX = 3000;
 
 export interface HealthOptions extends AssessorOptions {
+  readonly clock: Clock;
   readonly transport: PeerTransport;
   readonly metadata: {
     readonly state: Metadata;
@@ -230,6 +231,7 @@ export class Health {
         this.#assessor.assess(
           this.#observations([...metadata.state.nodes.keys()]),
           this.#running(),
+          nowMs,
         );
       return;
     }
