@@ -171,7 +171,12 @@ export class Engine implements StorageEngine {
       sharedSyncMs: () => commit.sharedSyncMs,
       addTask: (task) => commit.addTask(task),
     });
-    this.#recoverAll(options, state);
+    try {
+      this.#recoverAll(options, state);
+    } catch (error) {
+      commit.stop(); // its timers must not outlive a failed start
+      throw error;
+    }
   }
 
   #recoverAll(options: OpenStorageOptions, state: CatalogState): void {

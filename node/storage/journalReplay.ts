@@ -27,6 +27,8 @@ export interface ReplayOptions {
   readonly state: CatalogState;
   /** If present, it gets the error for a damaged journal, and the intact records are replayed. */
   readonly onJournalDamage?: (error: WalrusError) => void;
+  /** Replaces the single read of the journal, whose failure counts as damage to all of it. */
+  readonly readJournal?: (path: string) => Uint8Array;
 }
 
 /** What the journal has for one block. */
@@ -40,8 +42,9 @@ interface Redo {
  * Replays the journal durably.
  * @throws {WalrusError} DISK_FAILED, DISK_FULL
  */
-export function replayJournal({ disk, arenas, state, onJournalDamage }: ReplayOptions): void {
-  const records = liveRecords(disk, (problem) => {
+export function replayJournal(options: ReplayOptions): void {
+  const { arenas, state, onJournalDamage } = options;
+  const records = liveRecords(options, (problem) => {
     if (!onJournalDamage) throw damaged(problem);
     onJournalDamage(damaged(problem));
   });
@@ -56,8 +59,8 @@ export function replayJournal({ disk, arenas, state, onJournalDamage }: ReplayOp
   arenas.syncAll();
 }
 
-function liveRecords(disk: Disk, onProblem: (problem: string) => void): FoundRecord[] {
-  const records = readRecords(disk, onProblem);
+function liveRecords(options: ReplayOptions, onProblem: (problem: string) => void): FoundRecord[] {
+  const records = readRecords(options, onProblem);
   const last = records.at(-1);
   if (!last) return [];
   const live = records.filter(({ sequence }) => sequence >= last.firstLive);
@@ -66,12 +69,16 @@ function liveRecords(disk: Disk, onProblem: (problem: string) => void): FoundRec
   return live;
 }
 
-function readRecords(disk: Disk, onProblem: (problem: string) => void): FoundRecord[] {
+function readRecords(
+  { disk, readJournal }: ReplayOptions,
+  onProblem: (problem: string) => void,
+): FoundRecord[] {
   const [tag, other] = journalTags(disk);
   if (tag === undefined || other !== undefined) {
     onProblem(tag === undefined ? 'its file is missing' : 'it has several files');
     return [];
   }
+  if (readJournal) return findJournalRecords(readJournal(journalPath(tag)), fromHex(tag));
   const file = disk.open(journalPath(tag));
   const bytes = new Uint8Array(file.sizeBytes());
   try {

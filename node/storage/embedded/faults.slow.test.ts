@@ -1,5 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import { isWalrusError } from '../../../base/errors.ts';
+import { failureOf } from '../../../base/system/operationRunner.ts';
 import { testSeed } from '../../../base/testing/seeds.ts';
 import { KIB, MIB } from '../../../base/units.ts';
 import { CRASH_ONLY } from '../../sim/simDisk.ts';
@@ -126,6 +127,25 @@ test.each(['EIO', 'ENOSPC', 'EMFILE'] as const)(
   },
   120_000,
 );
+
+test('a failed call while a crashed store is opened loses no journaled record, and leaves no work', () => {
+  for (let after = 0, isPastTheEnd = false; !isPastTheEnd; after += 1) {
+    const world = new EmbeddedWorld();
+    const store = world.open();
+    for (let step = 0; step < 5; step += 1) {
+      for (const name of 'abcd') store.topic(name).push(`event ${step};`);
+      world.clock.advance(5);
+    }
+    store.topic('torn').push('in a block that the recovery removes');
+    world.clock.step();
+    world.disk.crash();
+    world.faults.fail('EIO', after);
+    failureOf(() => world.restart());
+    isPastTheEnd = world.faults.heal();
+    world.clock.run();
+    expect([...world.restart().topic('d').records()]).toHaveLength(5);
+  }
+}, 120_000);
 
 describe('a shortage', () => {
   test('of descriptors makes a write wait, but not close()', async () => {

@@ -107,7 +107,7 @@ export class StoreFiles implements CommitObserver {
       if (!this.isSynced) this.#syncCatalog();
       engine.noteRegistered(); // this voids the last process's ends, which the notes have now
     } catch (error) {
-      void this.#queue.close();
+      engine.parts.commit.stop();
       throw error;
     }
     this.ends.write();
@@ -128,6 +128,7 @@ export class StoreFiles implements CommitObserver {
       expected: { clusterId: EMBEDDED_CLUSTER_ID },
       sharedDisk: { limitBytes: maxSizeBytes - METADATA_BYTES },
       provenTails: (state) => recovery.provenTails(state),
+      readJournal: (path) => readIfPossible(this.#disk, path),
       onJournalDamage: () => {
         recovery.isJournalDamaged = true;
         logger.log('error', 'The journal is damaged');
