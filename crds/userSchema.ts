@@ -26,7 +26,9 @@ import {
 } from './fields.ts';
 import { optionalAmount } from './nodeSettings.ts';
 import { observedGeneration, readyCondition } from './statusSchema.ts';
-import { USER_RULES_MAX } from '../operator/api/userReasons.ts';
+
+/** In the spec of one WalrusUser. */
+export const USER_RULES_MAX = 64;
 
 const rule = object(
   {

@@ -4,9 +4,6 @@
  */
 import type { ReadyJudgement } from './declared.ts';
 
-/** In the spec of one WalrusUser. */
-export const USER_RULES_MAX = 64;
-
 export const USER_REASONS = {
   AsDeclared: 'The credentials, ACLs and quotas match the spec.',
   PasswordKept:

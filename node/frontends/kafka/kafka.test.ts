@@ -246,12 +246,12 @@ describe('Produce and Fetch', () => {
       writeInt32(half, 0, 30 * MIB);
       client.stream.write(half);
     }
-    await cluster.run(1000);
-    const pools = [...clients.servers.values()].map(({ shared }) => shared.memory.requests);
-    expect(Math.max(...pools.map(({ usedBytes }) => usedBytes))).toBe(60 * MIB);
+    await cluster.run(13_000);
+    const memories = [...clients.servers.values()].map(({ shared }) => shared.memory);
+    expect(Math.max(...memories.map(({ requests }) => requests.usedBytes))).toBe(30 * MIB);
+    // The other two are spilled, so nobody waits.
+    expect(memories.some(({ spillFile }) => spillFile.usedBytes > 0)).toBe(true);
     expect(halves.map(({ isClosed }) => isClosed)).toEqual([false, false, false]);
-    await cluster.run(12_000); // one is enough for the third to continue
-    expect(halves.filter(({ isClosed }) => isClosed)).toHaveLength(1);
     for (const { stream } of halves) stream.end();
   });
 

@@ -225,8 +225,8 @@ export const READING_BUGS: readonly PlantedBug[] = [
     changes: [
       {
         file: 'node/coordinators/cursors/receipts.ts',
-        find: 'each.settle(isClean && releasedAtMs !== null);',
-        replace: 'each.settle(isClean || releasedAtMs !== undefined);',
+        find: 'settle(isClean && releasedAtMs !== null);',
+        replace: 'settle(isClean || releasedAtMs !== undefined);',
       },
     ],
   },
@@ -300,9 +300,9 @@ export const READING_BUGS: readonly PlantedBug[] = [
     changes: [
       {
         file: 'node/frontends/binary/binarySession.ts',
-        find: 'this.#stream.write(part, index === last ? onReleased : undefined);',
+        find: 'else this.#stream.write(part);',
         replace:
-          'this.#stream.write(part, index === last ? onReleased : undefined);\n' +
+          'else this.#stream.write(part);\n' +
           '      if (index === last) reservation.buffers.release();',
       },
     ],
