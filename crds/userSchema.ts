@@ -26,9 +26,7 @@ import {
 } from './fields.ts';
 import { optionalAmount } from './nodeSettings.ts';
 import { observedGeneration, readyCondition } from './statusSchema.ts';
-
-/** In the spec of one WalrusUser. */
-export const USER_RULES_MAX = 64;
+import { USER_RULES_MAX } from '../operator/api/limits.ts';
 
 const rule = object(
   {

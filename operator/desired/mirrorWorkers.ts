@@ -7,7 +7,7 @@ import { API_VERSION, GROUP } from '../api/walrusCluster.ts';
 import type { WalrusCluster } from '../api/walrusCluster.ts';
 import { MIRROR_KIND, PROPERTIES_KEY, cutoverTopics, workersNameOf } from '../api/walrusMirror.ts';
 import type { WalrusMirror } from '../api/walrusMirror.ts';
-import { USER_RULES_MAX } from '../api/userReasons.ts';
+import { USER_RULES_MAX } from '../api/limits.ts';
 import { USER_KIND } from '../api/walrusUser.ts';
 import { imageOf } from './desired.ts';
 import { CLIENT_PORT, MANAGER, MANAGER_LABEL, mirrorWorkersOf } from './names.ts';
