@@ -43,9 +43,9 @@ for (const version of testedReleases()) {
     expect([...topic.records()]).toHaveLength(COUNT - 100);
     await topic.deleteBefore(COUNT);
     expect([store.engine.usage().usedBytes, await topic.write('new')]).toEqual([0, COUNT]);
-    expect(write().stderr).toMatch(/DATA_DIR_LOCKED|UNSUPPORTED_VERSION/);
-    await store.close();
     const knowsFormat = releasedLevel(version) >= releasedLevel('0.7.0');
+    expect(write().stderr).toContain(knowsFormat ? 'DATA_DIR_LOCKED' : 'UNSUPPORTED_VERSION');
+    await store.close();
     if (knowsFormat) expect(write()).toMatchObject({ signal: 'SIGKILL' });
     else expect(write().stderr).toContain('UNSUPPORTED_VERSION');
   });

@@ -226,13 +226,14 @@ export class ArenaSet {
     if (end > fileBytes) fill(fileBytes, Math.ceil(end / CHUNK_BYTES) * CHUNK_BYTES);
   }
 
-  /** Cuts these free chunks off the ends of their files, and returns those that remain. */
-  cutOff(freeChunks: readonly number[]): number[] {
+  /** Cuts up to `countMax` of these chunks off the ends of their files, and returns the rest. */
+  cutOff(freeChunks: readonly number[], countMax: number): number[] {
     const left = new Set(freeChunks);
     for (const arena of this.#arenas.values()) {
       const first = arena.number * ARENA_BYTES;
       while (
         arena.frontierChunks > 0 &&
+        freeChunks.length - left.size < countMax &&
         left.delete(first + (arena.frontierChunks - 1) * CHUNK_BYTES)
       )
         arena.frontierChunks -= 1;

@@ -116,14 +116,18 @@ export class BlockAllocator {
     };
   }
 
-  /** Returns free chunks to the file system, apart from the lowest `keptCount`. */
-  shrink(keptCount: number): void {
+  /** Gives up to `countMax` free chunks back, but not the lowest `keptCount`. Returns how many. */
+  shrink(keptCount: number, countMax: number): number {
     const free = this.#freeChunks.toSorted((a, b) => a - b);
     assert(
       free.every((address) => !this.#chunks.has(address)),
       'A free chunk has no blocks',
     );
-    this.#freeChunks = [...free.slice(0, keptCount), ...this.#arenas.cutOff(free.slice(keptCount))];
+    this.#freeChunks = [
+      ...free.slice(0, keptCount),
+      ...this.#arenas.cutOff(free.slice(keptCount), countMax),
+    ];
+    return free.length - this.#freeChunks.length;
   }
 
   /** Puts the lowest addresses next in line. Returns whether a free chunk lies below the blocks. */

@@ -6,13 +6,7 @@ import { SILENT, type Logger } from '../../base/system/log.ts';
 import { randomHex, type Random } from '../../base/system/random.ts';
 import type { NodeId } from '../../base/units.ts';
 import type { CommitTask } from './commitPlan.ts';
-import {
-  EMBEDDED_CLUSTER_ID,
-  EMBEDDED_JOURNAL_FORMAT_VERSION,
-  NOTES_FORMAT_VERSION,
-  JOURNAL_FORMAT_VERSION,
-  SPARSE_FORMAT_VERSION,
-} from './geometry.ts';
+import { JOURNAL_FORMAT_VERSION, SPARSE_FORMAT_VERSION } from './geometry.ts';
 import {
   readSuperblocks,
   superblockWrites,
@@ -72,19 +66,13 @@ export class BootedDisk {
     this.#onFailure = onFailure;
   }
 
-  get #versions(): { readonly journaled: number; readonly plain: number } {
-    return this.superblock.clusterId === EMBEDDED_CLUSTER_ID
-      ? { journaled: EMBEDDED_JOURNAL_FORMAT_VERSION, plain: NOTES_FORMAT_VERSION }
-      : { journaled: JOURNAL_FORMAT_VERSION, plain: SPARSE_FORMAT_VERSION };
-  }
-
   get hasJournal(): boolean {
-    return this.superblock.formatVersion === this.#versions.journaled;
+    return this.superblock.formatVersion === JOURNAL_FORMAT_VERSION;
   }
 
   setHasJournal(hasJournal: boolean): void {
     if (hasJournal === this.hasJournal) return;
-    this.#change({ formatVersion: hasJournal ? this.#versions.journaled : this.#versions.plain });
+    this.#change({ formatVersion: hasJournal ? JOURNAL_FORMAT_VERSION : SPARSE_FORMAT_VERSION });
   }
 
   raiseFormat(formatVersion: number): void {

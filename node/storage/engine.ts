@@ -171,30 +171,30 @@ export class Engine implements StorageEngine {
       sharedSyncMs: () => commit.sharedSyncMs,
       addTask: (task) => commit.addTask(task),
     });
-    try {
-      this.#recoverAll(options, state);
-    } catch (error) {
-      commit.stop(); // its timers must not outlive a failed start
-      throw error;
-    }
+    this.#recoverAll(options, state);
   }
 
   #recoverAll(options: OpenStorageOptions, state: CatalogState): void {
     const { arenas } = this.#context;
-    if (this.#boot.hasJournal) replayJournal({ ...options, arenas, state });
-    // The recovery may cut off bytes that a second replay would bring back.
-    this.#journalFile.remove();
-    const provenTails = options.provenTails?.(state);
-    for (const id of [...state.keys()].sort((a, b) => a - b)) {
-      const record = assertDefined(state.get(id), 'A key has a value');
-      const known = { isSynced: this.#sync === 'always', provenTail: provenTails?.get(id) ?? 0 };
-      const replica = openReplica(this.#context, record, known, this.#logger);
-      this.#replicas.set(id, replica);
-      if (replica.damage) this.#damaged.add(id);
+    try {
+      if (this.#boot.hasJournal) replayJournal({ ...options, arenas, state });
+      // The recovery may cut off bytes that a second replay would bring back.
+      this.#journalFile.remove();
+      const provenTails = options.provenTails?.(state);
+      for (const id of [...state.keys()].sort((a, b) => a - b)) {
+        const record = assertDefined(state.get(id), 'A key has a value');
+        const known = { isSynced: this.#sync === 'always', provenTail: provenTails?.get(id) ?? 0 };
+        const replica = openReplica(this.#context, record, known, this.#logger);
+        this.#replicas.set(id, replica);
+        if (replica.damage) this.#damaged.add(id);
+      }
+      this.#context.snapshotFiles.recover(state);
+      if (options.sharedDisk) this.#catalog.keepSpare(this.#disk);
+      this.#finishStart();
+    } catch (error) {
+      this.#context.commit.stop(); // its timers must not outlive a failed start
+      throw error;
     }
-    this.#context.snapshotFiles.recover(state);
-    if (options.sharedDisk) this.#catalog.keepSpare(this.#disk);
-    this.#finishStart();
   }
 
   /** Makes durable what the recovery has found and changed. */
@@ -228,15 +228,8 @@ export class Engine implements StorageEngine {
   }
 
   /** For the embedded store only, which salvages, copies and shrinks its own files. */
-  get parts(): Pick<StorageContext, 'arenas' | 'allocator' | 'commit' | 'runs'> {
-    return this.#context;
-  }
-
-  /** As `BlockAllocator.shrink`. Returns false if it has to be tried again later. */
-  shrink(keptCount: number): boolean {
-    if (!this.#prewriter.restart()) return false;
-    this.#context.allocator.shrink(Math.max(keptCount, this.#prewriter.wantedCount));
-    return true;
+  get parts(): StorageContext & { readonly prewriter: Prewriter } {
+    return { ...this.#context, prewriter: this.#prewriter };
   }
 
   get identity(): Superblock {

@@ -27,6 +27,4 @@ export interface OpenStorageOptions extends BootOptions {
    * last records without showing damage, so such a disk must not serve its cluster again.
    */
   readonly onJournalDamage?: (error: WalrusError) => void;
-  /** Replaces the single read of the journal, whose failure counts as damage to all of it. */
-  readonly readJournal?: (path: string) => Uint8Array;
 }

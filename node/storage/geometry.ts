@@ -30,8 +30,6 @@ export const SPARSE_FORMAT_VERSION = 4;
 export const JOURNAL_FORMAT_VERSION = 5;
 /** Marks an embedded store that has had a note, or a topic of several segments. No node has it. */
 export const NOTES_FORMAT_VERSION = 6;
-/** Marks an embedded store for as long as it has a journal. Afterwards it has version 6. */
-export const EMBEDDED_JOURNAL_FORMAT_VERSION = 7;
 
 export const CHUNK_BYTES = 4 * MIB;
 export const ARENA_CHUNKS = 64;

@@ -25,8 +25,6 @@ export interface JournalFileOptions {
   readonly disk: Disk;
   readonly queue: DiskQueue;
   readonly clock: Clock;
-  /** For a timer that should not keep the process alive. Default: `clock`. */
-  readonly idleClock?: Clock;
   readonly random: Random;
   /** Free space that is neither reserved nor promised to blocks. */
   readonly spareBytes: () => number;
@@ -105,8 +103,7 @@ export class JournalFile {
 
   #retryLater(): void {
     if (this.#isClosed) return;
-    const { clock, idleClock = clock } = this.#options;
-    this.#retry = idleClock.setTimer(NO_SPACE_RETRY_MS, () => (this.#isBegun = false));
+    this.#retry = this.#options.clock.setTimer(NO_SPACE_RETRY_MS, () => (this.#isBegun = false));
   }
 
   /**

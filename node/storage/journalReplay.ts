@@ -27,8 +27,6 @@ export interface ReplayOptions {
   readonly state: CatalogState;
   /** If present, it gets the error for a damaged journal, and the intact records are replayed. */
   readonly onJournalDamage?: (error: WalrusError) => void;
-  /** Replaces the single read of the journal, whose failure counts as damage to all of it. */
-  readonly readJournal?: (path: string) => Uint8Array;
 }
 
 /** What the journal has for one block. */
@@ -42,9 +40,8 @@ interface Redo {
  * Replays the journal durably.
  * @throws {WalrusError} DISK_FAILED, DISK_FULL
  */
-export function replayJournal(options: ReplayOptions): void {
-  const { arenas, state, onJournalDamage } = options;
-  const records = liveRecords(options, (problem) => {
+export function replayJournal({ disk, arenas, state, onJournalDamage }: ReplayOptions): void {
+  const records = liveRecords(disk, (problem) => {
     if (!onJournalDamage) throw damaged(problem);
     onJournalDamage(damaged(problem));
   });
@@ -59,8 +56,8 @@ export function replayJournal(options: ReplayOptions): void {
   arenas.syncAll();
 }
 
-function liveRecords(options: ReplayOptions, onProblem: (problem: string) => void): FoundRecord[] {
-  const records = readRecords(options, onProblem);
+function liveRecords(disk: Disk, onProblem: (problem: string) => void): FoundRecord[] {
+  const records = readRecords(disk, onProblem);
   const last = records.at(-1);
   if (!last) return [];
   const live = records.filter(({ sequence }) => sequence >= last.firstLive);
@@ -69,16 +66,12 @@ function liveRecords(options: ReplayOptions, onProblem: (problem: string) => voi
   return live;
 }
 
-function readRecords(
-  { disk, readJournal }: ReplayOptions,
-  onProblem: (problem: string) => void,
-): FoundRecord[] {
+function readRecords(disk: Disk, onProblem: (problem: string) => void): FoundRecord[] {
   const [tag, other] = journalTags(disk);
   if (tag === undefined || other !== undefined) {
     onProblem(tag === undefined ? 'its file is missing' : 'it has several files');
     return [];
   }
-  if (readJournal) return findJournalRecords(readJournal(journalPath(tag)), fromHex(tag));
   const file = disk.open(journalPath(tag));
   const bytes = new Uint8Array(file.sizeBytes());
   try {

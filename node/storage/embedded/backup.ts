@@ -22,7 +22,7 @@ import { createSuperblocks } from '../superblock.ts';
 import { CatalogCopy } from './catalogCopy.ts';
 import { EMBEDDED_TOKEN, encodeNote, type CursorState, type TopicState } from './directory.ts';
 import { EndsFile } from './endsFile.ts';
-import { findFrames, isIntact, Salvage, type SalvagedLog } from './salvage.ts';
+import { findFrames, isIntact, Salvage } from './salvage.ts';
 import { openOrCreate, withFile } from './sideFiles.ts';
 import type { TopicLog } from './topicLog.ts';
 
@@ -33,7 +33,8 @@ export interface BackupResult {
   readonly lostCount: number;
 }
 
-interface SegmentImage extends SalvagedLog {
+interface SegmentImage {
+  readonly record: ReplicaRecord;
   /** The offsets of its records that are neither deleted nor too new. */
   readonly from: number;
   readonly to: number;
@@ -49,15 +50,9 @@ function captureTopic({ entry, reads, startOffset, durableOffset }: TopicLog): T
   const segments = entry.segments
     .filter(({ baseOffset }) => baseOffset <= durableOffset)
     .map((segment): SegmentImage => {
-      const { record, stagedRuns } = segment.log;
+      const { record } = segment;
       return {
         record: { ...record, blocks: [...record.blocks] },
-        // Journaled records never reach their block if their segment is deleted first.
-        stagedRuns: stagedRuns.map(({ buffer, length, address }) => ({
-          buffer: buffer.slice(0, length),
-          length,
-          address,
-        })),
         from: Math.max(startOffset, record.baseOffset),
         to: reads.endOffset(segment),
       };
@@ -115,7 +110,7 @@ export class Backup {
   /** Returns the block up to its last wanted frame, with a mark for just that much. */
   #readBlock(segment: SegmentImage, block: BlockRef, index: number): Uint8Array {
     this.#checkOpen();
-    const bytes = new Salvage(this.#engine.parts.arenas, segment).read(block);
+    const bytes = new Salvage(this.#engine.parts.arenas, segment.record).read(block);
     let end = BLOCK_DATA_START;
     for (const frame of findFrames(block, bytes)) {
       if (frame.nextOffset > segment.to) break;

@@ -128,7 +128,7 @@ test.each(['EIO', 'ENOSPC', 'EMFILE'] as const)(
   120_000,
 );
 
-test('a failed call while a crashed store is opened loses no journaled record, and leaves no work', () => {
+test('a failed call while a crashed store is opened loses no record, and leaves no work', () => {
   for (let after = 0, isPastTheEnd = false; !isPastTheEnd; after += 1) {
     const world = new EmbeddedWorld();
     const store = world.open();

@@ -6,7 +6,7 @@
 import { PAGE_BYTES } from '../../../base/system/disk.ts';
 import { failureOf } from '../../../base/system/operationRunner.ts';
 import { computeBatchCrc, crcOf } from '../../../protocol/recordBatch.ts';
-import type { ArenaSet, StagedBytes } from '../arenaSet.ts';
+import type { ArenaSet } from '../arenaSet.ts';
 import { BLOCK_DATA_START, decodeBlockHeader, decodeMark } from '../blockHeader.ts';
 import {
   decodeFrame,
@@ -31,11 +31,6 @@ export interface FoundFrame {
   readonly batch: Uint8Array;
   /** The position behind it in its block. */
   readonly end: number;
-}
-
-export interface SalvagedLog {
-  readonly record: Readonly<ReplicaRecord>;
-  readonly stagedRuns: readonly StagedBytes[];
 }
 
 export function isIntact({ batch }: FoundFrame): boolean {
@@ -63,12 +58,12 @@ export function* findFrames(block: BlockRef, bytes: Uint8Array): Generator<Found
 
 export class Salvage {
   readonly #arenas: ArenaSet;
-  readonly #log: SalvagedLog;
+  readonly #record: Readonly<ReplicaRecord>;
   #hasUnreadablePart = false;
 
-  constructor(arenas: ArenaSet, log: SalvagedLog) {
+  constructor(arenas: ArenaSet, record: Readonly<ReplicaRecord>) {
     this.#arenas = arenas;
-    this.#log = log;
+    this.#record = record;
   }
 
   /** Reads the start of a block, or all of it. Pages that cannot be read are zeros. */
@@ -78,7 +73,7 @@ export class Salvage {
     const tryRead = (into: Uint8Array, at: number): boolean =>
       arenas.holds(block.address) &&
       failureOf(() => arenas.read(into, block.address + at)) === null;
-    arenas.overlay(this.#log.stagedRuns);
+    arenas.overlay([]); // durable records are in their blocks
     if (tryRead(bytes, 0)) return bytes;
     for (let at = 0; at < sizeBytes; at += PAGE_BYTES)
       if (!tryRead(bytes.subarray(at, at + PAGE_BYTES), at)) this.#hasUnreadablePart = true;
@@ -87,7 +82,7 @@ export class Salvage {
 
   /** The frames with offsets from `from` to before `to`, in order. */
   *frames(from: number, to: number): Generator<FoundFrame> {
-    const { blocks } = this.#log.record;
+    const { blocks } = this.#record;
     const first = blocks.findLastIndex((block) => this.#startOffset(block) <= from);
     for (const block of blocks.slice(Math.max(0, first))) {
       for (const frame of findFrames(block, this.read(block))) {
@@ -108,7 +103,7 @@ export class Salvage {
    * and how many uncompressed records would fit there.
    */
   findEnd(): { nextOffset: number; isCut: boolean; spareCount: number } {
-    const { blocks, baseOffset } = this.#log.record;
+    const { blocks, baseOffset } = this.#record;
     let markedPlace = 0;
     let spareBytes = 0;
     let found = { nextOffset: baseOffset, place: BLOCK_DATA_START };

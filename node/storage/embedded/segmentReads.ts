@@ -68,7 +68,7 @@ export class SegmentReads {
     const batches: Uint8Array[] = [];
     let nextOffset: number = from;
     let leftBytes = maxBytes;
-    for (const frame of new Salvage(this.#arenas, segment.log).frames(from, end)) {
+    for (const frame of new Salvage(this.#arenas, segment.record).frames(from, end)) {
       if (!isIntact(frame)) continue;
       const isAfterGap = frame.baseOffset > nextOffset;
       leftBytes -= frame.batch.length;
@@ -123,7 +123,7 @@ export class SegmentReads {
         if (found !== null) return offset(olderEnd);
         continue;
       }
-      const salvage = new Salvage(this.#arenas, segment.log);
+      const salvage = new Salvage(this.#arenas, segment.record);
       for (const frame of salvage.frames(olderEnd, this.endOffset(segment))) {
         if (frame.maxTimestamp >= timestampMs) return offset(olderEnd);
         olderEnd = frame.nextOffset;

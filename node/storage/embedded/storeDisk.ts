@@ -9,7 +9,7 @@ import { failureOf } from '../../../base/system/operationRunner.ts';
 import { LOCK_PATH } from '../geometry.ts';
 import { SUPERBLOCK_PATH } from '../superblock.ts';
 
-/** Enough to rewrite the catalog, start a journal and add an arena. */
+/** Enough to rewrite the catalog and add an arena. */
 const SPARE_DESCRIPTORS = 8;
 
 export function lacksDescriptors(error: unknown): boolean {

@@ -31,9 +31,7 @@ import { TopicRecovery } from './topicRecovery.ts';
 
 /** What a node may have in its directory before it is formatted, or without its superblocks. */
 const NODE_FILES = ['raft/boots', 'cluster-creator', 'cluster-awaited', 'cluster-restoring'];
-/** The process stays alive while the journal holds records, so that time is short. */
-const JOURNAL = { sizeBytes: MIB, membersMin: 4, holdMs: 100 };
-/** The share of a size limit for the journal, the catalog, its copy and its spare. */
+/** The share of a size limit for the catalog, its copy and its spare. */
 const METADATA_BYTES = 4 * MIB;
 const RESTORE_ADVICE = 'keep this directory, and open a backup instead';
 
@@ -115,7 +113,6 @@ export class StoreFiles implements CommitObserver {
     disk.reserveDescriptors();
     this.#queue.observer = this;
     this.#queue.waitsForDescriptors = true;
-    engine.enableJournal(JOURNAL);
   }
 
   #openEngine(options: OpenEmbeddedOptions, recovery: TopicRecovery): Engine {
@@ -128,11 +125,6 @@ export class StoreFiles implements CommitObserver {
       expected: { clusterId: EMBEDDED_CLUSTER_ID },
       sharedDisk: { limitBytes: maxSizeBytes - METADATA_BYTES },
       provenTails: (state) => recovery.provenTails(state),
-      readJournal: (path) => readIfPossible(this.#disk, path),
-      onJournalDamage: () => {
-        recovery.isJournalDamaged = true;
-        logger.log('error', 'The journal is damaged');
-      },
     });
   }
 
@@ -147,6 +139,7 @@ export class StoreFiles implements CommitObserver {
    * overwrite. That takes a lost lock, as when somebody deletes its file.
    */
   verifyOwner(): void {
+    if (this.engine.health.state === 'READ_ONLY') return; // its files may be closed by now
     const bytes = this.#superblock;
     if (
       failureOf(() => this.#superblockFile.read(bytes, 0)) ||

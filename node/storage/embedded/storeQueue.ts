@@ -1,7 +1,7 @@
 /**
  * The `DiskQueue` of an embedded store, on the program's thread. It blocks for the sync of a small
  * group while the disk is fast (syncPolicy.ts). Without a free file descriptor, a commit pauses.
- * Others may pass it: each of the engine's callers has one in flight, and writes its own files.
+ * Only measurements of free space can pass it, as the engine has one group in flight.
  */
 import type { WalrusError } from '../../../base/errors.ts';
 import type { Clock } from '../../../base/system/clock.ts';

@@ -21,8 +21,6 @@ interface Evidence {
 }
 
 export class TopicRecovery {
-  /** If so, any topic whose exact end is unknown may have lost its last records. */
-  isJournalDamaged = false;
   readonly #ends: FoundEnds;
   readonly #topics = new Map<string, Evidence>();
 
@@ -35,10 +33,9 @@ export class TopicRecovery {
     for (const record of [...state.values()].sort((a, b) => a.segmentId - b.segmentId))
       this.#learn(record);
     const tails = new Map<number, number>();
-    for (const { segments, provenEnd, isExact } of this.#topics.values()) {
-      const end = this.isJournalDamaged && !isExact ? Infinity : provenEnd;
+    for (const { segments, provenEnd } of this.#topics.values()) {
       for (const [index, { segmentId }] of segments.entries())
-        tails.set(segmentId, Math.min(end, segments[index + 1]?.baseOffset ?? Infinity));
+        tails.set(segmentId, Math.min(provenEnd, segments[index + 1]?.baseOffset ?? Infinity));
     }
     return tails;
   }
@@ -87,8 +84,8 @@ export class TopicRecovery {
 
   /** If the end itself is lost and unknown, this skips as many offsets as may have been used. */
   #findEnd(arenas: ArenaSet, last: StoredReplica, { provenEnd, isExact }: Evidence): number {
-    const { nextOffset, isCut, spareCount } = new Salvage(arenas, last.log).findEnd();
-    const isUnknown = !isExact && (isCut || provenEnd > nextOffset || this.isJournalDamaged);
+    const { nextOffset, isCut, spareCount } = new Salvage(arenas, last.record).findEnd();
+    const isUnknown = !isExact && (isCut || provenEnd > nextOffset);
     return Math.max(provenEnd, isUnknown ? nextOffset + spareCount : nextOffset);
   }
 }

@@ -10,6 +10,9 @@ import type { StoreFiles } from './storeFiles.ts';
 const IDLE_MS = 500;
 /** The files keep as much free space as was filled in this time. */
 const SHRINK_MS = 5000;
+/** Truncation blocks for about 3 ms per chunk, so it goes in steps. */
+const CUT_CHUNKS_MAX = 4;
+const CUT_PAUSE_MS = 20;
 /** About when Linux writes dirty pages anyway. */
 const CHECKPOINT_MS = 30_000;
 
@@ -24,7 +27,7 @@ interface Log {
   vacate(fromAddress?: number): void;
 }
 
-type Job = 'release' | 'shrink' | 'checkpoint';
+type Job = 'release' | 'shrink' | 'cut' | 'checkpoint';
 
 export class Upkeep {
   readonly #files: StoreFiles;
@@ -83,12 +86,19 @@ export class Upkeep {
   }
 
   #shrink(keptCount: number): void {
-    const { engine } = this.#files;
     for (const log of this.#logs()) log.vacate();
-    engine.flushCatalog((error) => {
-      if (!error) this.#files.verifyOwner();
-      if (engine.health.state === 'HEALTHY' && !engine.shrink(keptCount)) this.shrinkLater();
-    });
+    this.#files.engine.flushCatalog(() => this.#cut(keptCount));
+  }
+
+  #cut(keptCount: number): void {
+    const { engine } = this.#files;
+    this.#files.verifyOwner();
+    if (engine.health.state !== 'HEALTHY') return;
+    const { allocator, prewriter } = engine.parts;
+    const countMax = this.#isClosed ? Infinity : CUT_CHUNKS_MAX;
+    const wantedCount = Math.max(keptCount, prewriter.wantedCount);
+    if (!prewriter.restart() || allocator.shrink(wantedCount, countMax) === countMax)
+      this.#schedule('cut', CUT_PAUSE_MS, () => this.#cut(keptCount));
   }
 
   /** The small blocks of drained topics may be all that keeps a large record out. */

@@ -16,7 +16,6 @@ import { arenaPath } from '../geometry.ts';
 import { SUPERBLOCK_PATH } from '../superblock.ts';
 import { EmbeddedWorld, readPastDamage } from './embeddedWorld.ts';
 
-/** Enough of them for the journal. */
 const TOPICS = ['a', 'b', 'c', 'd', 'e'];
 const ERRNOS = ['EIO', 'ENOSPC', 'EMFILE'] as const;
 
@@ -171,7 +170,7 @@ class Trial {
       const at = this.#world.find(label, path);
       if (at >= 0) this.#world.disk.rot(path, Math.max(0, at + between(this.#random, -240, 20)));
     }
-    this.#lossMax = 2; // one in its block, and one in the journal
+    this.#lossMax = 1;
   }
 
   #damage(): void {
@@ -187,10 +186,10 @@ class Trial {
     if (sizeBytes === 0 || chance(random, 0.3)) this.#flipRecord();
     else if (path === SUPERBLOCK_PATH || chance(random, 0.5)) {
       disk.rot(path, at);
-      if (/arena|journal/.test(path)) this.#lossMax = 2;
+      if (path.includes('arena')) this.#lossMax = 1;
     } else {
       this.#world.cut(path, at);
-      if (/arena|journal/.test(path)) this.#lossMax = Infinity;
+      if (path.includes('arena')) this.#lossMax = Infinity;
     }
   }
 
