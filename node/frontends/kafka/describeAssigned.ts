@@ -1,13 +1,12 @@
 /** ConsumerGroupDescribe and ShareGroupDescribe. The second has a subset of the first's fields. */
 import { assertDefined } from '../../../base/assert.ts';
-import { quoted } from '../../../base/text/quoting.ts';
 import type { RequestOf, ResponseOf } from '../../../protocol/kafka/api.ts';
 import { KAFKA_ERROR } from '../../../protocol/kafka/errors.ts';
 import type { consumerGroupDescribe as api } from '../../../protocol/kafka/messages/consumerGroupDescribe.ts';
 import type { AssignedTopic } from '../../coordinators/groups/group.ts';
 import { authorizedOperations } from './aclOperations.ts';
 import { type KafkaCall, errorMessageOf } from './call.ts';
-import { identityOf } from './groupAdmin.ts';
+import { identityOf, notFoundMessage } from './groupAdmin.ts';
 import { inGroup } from './groupCall.ts';
 
 const MEMBER_TYPE = { CLASSIC: 0, CONSUMER: 1 } as const;
@@ -36,7 +35,7 @@ async function describe(
   if (found?.assigned?.type !== type) {
     return {
       errorCode: KAFKA_ERROR.GROUP_ID_NOT_FOUND,
-      errorMessage: errorMessageOf(`There is no ${type} group ${quoted(group)}`),
+      errorMessage: errorMessageOf(notFoundMessage(group, found === null ? null : type)),
     };
   }
   const assignmentOf = (topics: readonly AssignedTopic[]) => ({

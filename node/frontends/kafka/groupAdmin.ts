@@ -101,7 +101,7 @@ async function describe(groupId: string, call: KafkaCall): Promise<Described> {
   );
   if (found === null || 'assigned' in found) {
     if (call.version < FIRST_WITH_NOT_FOUND) return { groupId, groupState: 'Dead' };
-    const errorMessage = `There is no ${found === null ? '' : 'classic '}group ${quoted(groupId)}`;
+    const errorMessage = notFoundMessage(groupId, found === null ? null : 'classic');
     return { groupId, groupState: 'Dead', errorCode: K.GROUP_ID_NOT_FOUND, errorMessage };
   }
   if ('errorCode' in found) return { groupId, ...found };
@@ -118,6 +118,15 @@ async function describe(groupId: string, call: KafkaCall): Promise<Described> {
       memberAssignment: member.assignment,
     })),
   };
+}
+
+/**
+ * In Kafka's words, which its tools print and scripts look for.
+ * @param wantedType - null if there is no such group of any type.
+ */
+export function notFoundMessage(group: string, wantedType: string | null): string {
+  const why = wantedType === null ? 'not found' : `is not a ${wantedType} group`;
+  return `Group ${quoted(group)} ${why}.`;
 }
 
 /** Kafka shows a host as Java prints it: after a slash, and without the port. */

@@ -97,8 +97,9 @@ async function serve(group: string, call: KafkaCall, sent: Sent): Promise<Respon
 
 function whyInvalid(group: string, sent: Sent, version: number): string | null {
   const { memberId, epoch, instanceId, rackId } = sent;
-  if ([group, instanceId, rackId].some((each) => each?.trim() === ''))
-    return 'GroupId, InstanceId and RackId cannot be empty';
+  const ids = Object.entries({ GroupId: group, InstanceId: instanceId, RackId: rackId });
+  const empty = ids.find(([, id]) => id?.trim() === '');
+  if (empty !== undefined) return `${empty[0]} can't be empty.`;
   if (memberId === '' && (version > 0 || epoch !== MEMBER_EPOCH.JOIN))
     return 'MemberId cannot be empty';
   if (epoch < (instanceId === null ? MEMBER_EPOCH.LEAVE : MEMBER_EPOCH.PAUSE))
