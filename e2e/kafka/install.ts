@@ -40,6 +40,7 @@ log4j.appender.stderr.layout.ConversionPattern=%d{HH:mm:ss.SSS} %p %c{1}: %m%n
 `;
 
 const SLF4J = 'org.slf4j:slf4j-reload4j:1.7.36';
+const TEST_KIT = ['kafka-test-common-runtime', 'kafka-test-common-internal-api'];
 const CLIENTS = ['kcat', 'java', 'python', 'node'] as const;
 
 export type PackageName =
@@ -49,7 +50,10 @@ export type PackageName =
   | 'flink'
   | 'franz'
   | 'goReaders'
-  | 'pythonReaders';
+  | 'pythonReaders'
+  | 'brokerTests'
+  | 'clientTests'
+  | 'streamsTests';
 
 const PACKAGES: Readonly<Record<PackageName, Package>> = {
   kcat: { folder: 'kcat', commands: [], check: ['kcat', '-V'] },
@@ -76,6 +80,16 @@ const PACKAGES: Readonly<Record<PackageName, Package>> = {
     `org.apache.flink:flink-connector-kafka:${FLINK_KAFKA}`,
     SLF4J,
   ]),
+  brokerTests: testJars(KAFKA, [
+    ...TEST_KIT,
+    'kafka-tools:test',
+    ...['clients', 'server-common', 'server', 'metadata', 'group-coordinator'].map(
+      (name) => `kafka-${name}:test-fixtures`,
+    ),
+  ]),
+  // Later releases have moved these tests to other modules.
+  clientTests: testJars('4.0.2', [...TEST_KIT, 'kafka-metadata:test']),
+  streamsTests: testJars('3.9.2', ['kafka-streams:test', 'kafka-streams-test-utils']),
   franz: {
     folder: `franz-go-${FRANZ_GO}`,
     commands: [
@@ -115,16 +129,37 @@ const PACKAGES: Readonly<Record<PackageName, Package>> = {
   },
 };
 
+/** @param artifacts - Each may end with `:classifier`. */
 function ofKafka(version: string, ...artifacts: string[]): string[] {
-  return artifacts.map((artifact) => `org.apache.kafka:${artifact}:${version}`);
+  return artifacts.map((each) =>
+    ['org.apache.kafka', ...each.split(':').toSpliced(1, 0, version)].join(':'),
+  );
 }
 
-/** @param coordinates - Maven's `group:artifact:version`. */
+/** Kafka's own tests. Maven does not pass on the dependencies of a test jar. */
+function testJars(version: string, artifacts: readonly string[]): Package {
+  return jars(`tests-${version}`, [
+    ...ofKafka(version, 'kafka_2.13', 'kafka_2.13:test', 'kafka-tools', 'kafka-streams'),
+    ...ofKafka(version, 'kafka-clients:test', 'kafka-server-common:test', ...artifacts),
+    'org.junit.jupiter:junit-jupiter:5.14.4',
+    'org.junit.jupiter:junit-jupiter-api:5.14.4',
+    'org.junit.platform:junit-platform-commons:1.14.4',
+    'org.junit.platform:junit-platform-launcher:1.14.4',
+    'org.mockito:mockito-junit-jupiter:5.20.0',
+    'org.hamcrest:hamcrest:3.0',
+    'org.javassist:javassist:3.30.2-GA',
+    'org.bouncycastle:bcpkix-jdk18on:1.78.1',
+    SLF4J,
+  ]);
+}
+
+/** @param coordinates - Maven's `group:artifact:version[:classifier]`. */
 function jars(folder: string, coordinates: readonly string[]): Package {
   const dependencies = coordinates.map((each) => {
-    const [group = '', artifact = '', version = ''] = each.split(':');
+    const [group = '', artifact = '', version = '', classifier = ''] = each.split(':');
     const name = `<groupId>${group}</groupId><artifactId>${artifact}</artifactId>`;
-    return `<dependency>${name}<version>${version}</version></dependency>`;
+    const variant = `<version>${version}</version><classifier>${classifier}</classifier>`;
+    return `<dependency>${name}${variant}</dependency>`;
   });
   const pom = `<project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
@@ -179,8 +214,8 @@ export function installOne(cache: string, name: PackageName): string {
 }
 
 /** Starts a JVM with Kafka on its class path, tuned for a short life on few cores. */
-export function javaCommand(folder: string): string[] {
-  const classPath = `${folder}${path.delimiter}${path.join(folder, 'lib')}/*`;
+export function javaCommand(folder: string, shadows: readonly string[] = []): string[] {
+  const classPath = [...shadows, folder, path.join(folder, 'lib/*')].join(path.delimiter);
   return ['java', '-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC', '-cp', classPath];
 }
 

@@ -41,6 +41,7 @@ const KAFKA_SETTINGS = [
 export interface Variant {
   readonly count?: number;
   readonly settings?: readonly string[];
+  readonly autoCreate?: boolean;
   /** Further listeners of Kafka. */
   readonly protocols?: readonly ('SSL' | 'SASL_SSL')[];
 }
@@ -59,14 +60,15 @@ export interface KafkaBroker {
 export async function startWalrus(
   directory: string,
   segmentRecords: number,
-  { count = NODES, settings = [] }: Variant = {},
+  { count = NODES, settings = [], autoCreate = true }: Variant = {},
 ): Promise<Cluster> {
   const cluster = await Cluster.start({
     nodesCount: count,
     directory,
     command: [path.resolve(import.meta.dirname, '../../cli/walrus.mjs'), 'node'],
     settings: [
-      ['--max-segment-entries', String(segmentRecords), '--auto-create-topics'],
+      ['--max-segment-entries', String(segmentRecords)],
+      autoCreate ? ['--auto-create-topics'] : [],
       // An overloaded host must not look like a node failure. Kafka's default is 9 seconds.
       ['--session-timeout', '10s'],
       settings,
@@ -85,7 +87,7 @@ export async function startWalrus(
 export async function startKafka(
   directory: string,
   javaFolder: string,
-  { count = 1, settings = [], protocols = [] }: Variant = {},
+  { count = 1, settings = [], protocols = [], autoCreate = true }: Variant = {},
 ): Promise<KafkaBroker[]> {
   const names = ['PLAINTEXT', 'CONTROLLER', 'SASL_PLAINTEXT', ...protocols];
   const ports = await freePorts(names.length * count);
@@ -107,6 +109,7 @@ export async function startKafka(
       `listeners=${listeners},CONTROLLER://${controller}`,
       `advertised.listeners=${listeners}`,
       `offsets.topic.replication.factor=${count}`,
+      `auto.create.topics.enable=${autoCreate}`,
       ...KAFKA_SETTINGS,
       ...settings,
     ];

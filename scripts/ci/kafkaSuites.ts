@@ -30,3 +30,14 @@ export const FRAMEWORKS = [
 ] as const;
 
 export type Framework = (typeof FRAMEWORKS)[number];
+
+/** The suites of `npm run e2e:upstream`, which are Kafka's own tests, and their minutes. */
+export const UPSTREAM_MINUTES = {
+  core: 15,
+  requests: 15,
+  tools: 15,
+  clients: 15,
+  streams: 15,
+} as const;
+
+export type UpstreamSuite = keyof typeof UPSTREAM_MINUTES;

@@ -5,7 +5,7 @@
 import { RELEASES } from '../release/releases.ts';
 import { SOURCES, sourceFiles } from '../sourceFiles.ts';
 import { SEED } from './explore.ts';
-import { FRAMEWORKS } from './kafkaSuites.ts';
+import { FRAMEWORKS, UPSTREAM_MINUTES } from './kafkaSuites.ts';
 import type { Framework } from './kafkaSuites.ts';
 import type { Suite, VerifiedSuite } from './suite.ts';
 
@@ -115,6 +115,11 @@ export const VERIFY: readonly VerifiedSuite[] = [
     row('kafka/queues', 6, 'npm run e2e:kafka -- queues'),
     row('kafka/shapes', 4, 'npm run e2e:kafka -- shapes', { needs: 'go' }),
     row('kafka/mirror', 4, 'npm run e2e:kafka -- mirror', { needs: 'go' }),
+    ...Object.entries(UPSTREAM_MINUTES).map(([name, minutes]) =>
+      row(`kafka/upstream/${name}`, minutes, `npm run e2e:upstream -- ${name}`, {
+        needs: 'namespaces',
+      }),
+    ),
   ]),
   ...withInputs(
     [...SETUP, 'base', 'protocol', 'node', 'client', 'cli', 'e2e'],
