@@ -9,6 +9,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { pathToFileURL } from 'node:url';
+import { compressBatch } from '../../protocol/testing/foreignBatches.ts';
 import { openStore } from './embedded.ts';
 
 const ENTRY = pathToFileURL(path.resolve('node/io/embedded.ts')).href;
@@ -33,6 +34,16 @@ describe('the embedded engine', () => {
     writeFileSync(file, source.replace('walrus/embedded', ENTRY));
     const printed = execFileSync(NODE, [file], { cwd: folder, encoding: 'utf8' });
     expect(printed).toBe(output);
+  });
+
+  test('returns Buffers from a compressed batch', async () => {
+    const store = await openStore({ directory: folder });
+    const topic = store.topic('t');
+    await topic.write({ key: 'k', value: 'v', headers: [{ key: 'h', value: 'x' }] });
+    await topic.appendBatch(compressBatch(topic.read(0, 1).bytes, 'gzip'));
+    const [record] = topic.records(1);
+    expect([record?.key, record?.value, record?.headers[0]?.value].join()).toBe('k,v,x');
+    await store.close();
   });
 
   test('writes, commits and closes under fake timers', async () => {

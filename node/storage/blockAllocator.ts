@@ -60,6 +60,10 @@ export class BlockAllocator {
     return this.#usedBytes;
   }
 
+  get usedChunkCount(): number {
+    return this.#chunks.size;
+  }
+
   /** Chunks that are written with zeros and free. */
   get freeChunkCount(): number {
     return this.#freeChunks.length;

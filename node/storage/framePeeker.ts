@@ -76,7 +76,7 @@ export class FramePeeker {
     if (!isThere) {
       const isBounded = !this.isStarting && position + need <= block.end;
       const length = Math.min(
-        SLICE_BYTES,
+        isBounded ? this.#sliceBytes(need) : SLICE_BYTES,
         (isBounded ? block.end : blockBytes(block.blockClass)) - position,
       );
       const stagedBytes = this.#arenas.stagedFrom(address);
@@ -86,6 +86,11 @@ export class FramePeeker {
       }
     }
     return address - this.#start;
+  }
+
+  /** An embedded store reads on in order, so the first frame of a walk is mostly the wanted one. */
+  #sliceBytes(need: number): number {
+    return this.#arenas.shared && this.#start < 0 ? need : SLICE_BYTES;
   }
 
   #read(address: number, length: number): void {

@@ -73,6 +73,8 @@ export class GroupCommit {
   onHealthChange: (health: DiskHealth) => void = () => undefined;
   /** Called when the disk turns out to be full. */
   onFull: (error: WalrusError) => void = () => undefined;
+  /** While set, no group is scheduled. Whoever clears it calls `commit`. */
+  isHeld = false;
   /** When a group last had many members and bytes. */
   sharedSyncMs = Number.NEGATIVE_INFINITY;
   readonly syncTimes: SyncTimes;
@@ -178,11 +180,11 @@ export class GroupCommit {
   }
 
   schedule(): void {
-    if (this.#isScheduled || this.#inFlight || !this.#hasWork()) return;
+    if (this.#isScheduled || this.isHeld || this.#inFlight || !this.#hasWork()) return;
     this.#isScheduled = true;
     this.#options.clock.defer(() => {
       this.#isScheduled = false;
-      this.commit();
+      if (!this.isHeld) this.commit();
     });
   }
 

@@ -3,7 +3,6 @@
  * the blocks from being reused. Frames never change, so they can then be copied block by block.
  * The superblock is written last: no release opens a directory that has arenas without one.
  */
-import { WalrusError } from '../../../base/errors.ts';
 import type { Disk, DiskFile } from '../../../base/system/disk.ts';
 import { BLOCK_DATA_START, encodeMark, MARK_START } from '../blockHeader.ts';
 import { CATALOG_PATH, encodeCatalog } from '../catalog.ts';
@@ -70,19 +69,10 @@ export class Backup {
   readonly #nextAddresses = new Map<number, number>();
   #recordCount = 0;
 
-  /** @throws {WalrusError} WRONG_DATA_DIR */
   constructor(engine: Engine, target: Disk, checkOpen: () => void) {
     this.#engine = engine;
     this.#target = target;
     this.#checkOpen = checkOpen;
-    if (target.list('.').some((name) => name !== 'lost+found')) {
-      const message = 'Cannot back up the store: the directory is not empty; give a new one';
-      throw new WalrusError('WRONG_DATA_DIR', message);
-    }
-    target.makeDirectory(STORAGE_DIRECTORY);
-    target.create(arenaPath(0)).close();
-    target.syncDirectory(STORAGE_DIRECTORY);
-    target.syncDirectory('.');
   }
 
   async copy(logs: readonly TopicLog[]): Promise<BackupResult> {
@@ -169,14 +159,14 @@ export class Backup {
       file.write(encodeCatalog([...segments, ...notes]).view(), 0);
       file.sync();
     });
-    new CatalogCopy(target, superblock).close();
+    const catalogBytes = new CatalogCopy(target, superblock).close();
     const ends = new EndsFile(target, superblock);
     for (const topic of topics)
       ends.set(
         { note: topic, segments: topic.segments.map(({ record }) => record) },
         topic.state.sealedOffset,
       );
-    ends.close();
+    ends.close(catalogBytes);
     target.syncDirectory(STORAGE_DIRECTORY);
     createSuperblocks(target, superblock);
   }

@@ -53,6 +53,15 @@ function merge(catalog: Uint8Array, copy: Uint8Array): Uint8Array | null {
   }
 }
 
+/** The size of the valid records that a catalog begins with. */
+export function countRecordBytes(catalog: Uint8Array): number {
+  for (let at = 0; ;) {
+    const length = catalogRecordLength(catalog, at);
+    if (length === 0) return at;
+    at += length;
+  }
+}
+
 export class CatalogCopy {
   readonly #disk: Disk;
   readonly #header: Uint8Array;
@@ -85,9 +94,12 @@ export class CatalogCopy {
     }
   }
 
-  close(): void {
+  /** Returns the size of its records. */
+  close(): number {
     this.#file?.sync();
     this.#file?.close();
+    if (!this.#file) return 0;
+    return countRecordBytes(readIfPossible(this.#disk, COPY_PATH).subarray(HEADER_BYTES));
   }
 
   #create(): void {

@@ -1,6 +1,7 @@
 import { Readable, Writable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { expect, test } from '@jest/globals';
+import { MIB } from '../../../base/units.ts';
 import { EmbeddedWorld } from '../testing/embeddedWorld.ts';
 import type { EmbeddedRecord } from './reader.ts';
 
@@ -59,6 +60,57 @@ test('consume() skips deleted records only with onLoss, and ends with its cursor
   expect(seen).toMatchObject([{ offset: 0, nextOffset: 2 }, 'c']);
   void topic.deleteCursor('c');
   await expect(done).rejects.toThrow('has been deleted');
+});
+
+test('consume() outlasts a rejected append that flushed() reports', async () => {
+  const world = new EmbeddedWorld({ maxSizeBytes: 16 * MIB });
+  const store = world.open();
+  const topic = store.topic('t');
+  void topic.appendAll(Array<Uint8Array>(16).fill(new Uint8Array(MIB)));
+  await world.clock.advanceSettled(100);
+  const stop = new AbortController();
+  const done = topic.cursor('c').consume(() => stop.abort(), { signal: stop.signal });
+  await expect(world.settle(store.flushed())).rejects.toMatchObject({ code: 'DISK_FULL' });
+  await world.settle(done);
+  expect(world.restart().topic('t').cursor('c').backlog).toBe(0);
+});
+
+test.each([
+  ['a write does not wait', 0],
+  ['flushed() waits', 1],
+])('%s for the commit of consume()', async (_, committedOffset) => {
+  const { world, store, topic, cursor } = await make('a');
+  const written = topic.append('b');
+  void cursor.consume(join);
+  await world.settle(committedOffset === 0 ? written : store.flushed());
+  const again = world.restart().topic('t');
+  expect([again.durableOffset, again.cursor('c').position]).toEqual([2, committedOffset]);
+});
+
+test('consume() rejects if a write before its commit fails', async () => {
+  const { world, topic, cursor } = await make('a');
+  const done = cursor.consume(() => {
+    topic.push('b');
+    world.faults.fail('EIO', 0, Infinity);
+  });
+  await expect(world.settle(done)).rejects.toMatchObject({ code: 'DISK_FAILED' });
+  world.faults.heal();
+  expect(world.restart().topic('t').cursor('c').position).toBe(0);
+});
+
+test('on a slow disk, each write beside consume() takes one sync, in the background', async () => {
+  const { world, clock, topic, cursor } = await make('');
+  world.disk.faults = { ...world.disk.faults, syncMs: { min: 30, max: 30 } };
+  await world.settle(topic.write('a'));
+  void cursor.consume(join);
+  const write = async (): Promise<number> => {
+    await topic.write('b');
+    const startMs = clock.monotonicMs();
+    for (let count = 0; count < 20; count += 1) await topic.write('c');
+    return clock.monotonicMs() - startMs;
+  };
+  // A blocking sync would take no simulated time.
+  expect(Math.round((await world.settle(write())) / 30)).toBe(20);
 });
 
 test('a destroyed stream takes no later record', async () => {

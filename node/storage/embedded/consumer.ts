@@ -58,8 +58,8 @@ interface Source {
   readonly cursor: {
     readonly name: string;
     readonly committedOffset: Offset;
-    commit(next: number): Promise<void>;
   };
+  readonly commit: (next: number) => Promise<void>;
   readonly reader: RecordReader;
   readonly log: TopicLog;
 }
@@ -88,12 +88,12 @@ export class Consumer {
   }
 
   async run(): Promise<void> {
-    const { cursor, reader } = this.#source;
+    const { cursor, reader, commit } = this.#source;
     while (!reader.isOver(this.#options.signal)) {
       if (reader.position !== cursor.committedOffset) reader.seek(cursor.committedOffset);
       const doneOffset = await this.#step();
       if (doneOffset === null || reader.isOver(undefined)) continue;
-      await cursor.commit(Math.max(doneOffset, cursor.committedOffset));
+      await commit(Math.max(doneOffset, cursor.committedOffset));
     }
   }
 

@@ -85,7 +85,7 @@ export class EmbeddedCursor implements AsyncIterable<EmbeddedRecord> {
     try {
       await new Consumer(
         this.#host,
-        { cursor: this, reader, log: this.#log },
+        { cursor: this, reader, log: this.#log, commit: (next) => this.#commit(next, true) },
         handler,
         options,
       ).run();
@@ -129,6 +129,10 @@ export class EmbeddedCursor implements AsyncIterable<EmbeddedRecord> {
    * @throws {WalrusError} OFFSET_OUT_OF_RANGE beyond the durable records, DISK_FAILED
    */
   commit(next: number = this.position): Promise<void> {
+    return this.#commit(next, false);
+  }
+
+  #commit(next: number, isSeparate: boolean): Promise<void> {
     this.#reader.checkUsable();
     checkDurable(this.#log, 'commit()', next);
     this.#host.change(this.#log);
@@ -142,7 +146,7 @@ export class EmbeddedCursor implements AsyncIterable<EmbeddedRecord> {
     return this.#host.afterWrites(() => {
       if (note.pending === commit) note.pending = null;
       this.#log.commit(note, commit.offset);
-    });
+    }, isSeparate);
   }
 
   /** For its topic only. */

@@ -9,6 +9,7 @@
  * |  4 |     4 | CRC-32C of the system's boot id         | CRC-32C of its name     |
  * |  8 |     8 | version, 1 (f64)                        | one of its segments     |
  * | 16 |     8 | 0 unsynced, 1 synced, 2 closed (f64)    | its acknowledged end    |
+ * | 24 |     8 | if closed, the catalog's bytes (f64)    | 0                       |
  */
 import { concatBytes, encodeUtf8 } from '../../../base/binary/bytes.ts';
 import { crc32c, portableCrc32c } from '../../../base/binary/crc32c.ts';
@@ -20,12 +21,15 @@ import { bootTag, openOrCreate, readIfPossible } from './sideFiles.ts';
 
 const ENDS_PATH = `${STORAGE_DIRECTORY}/ends`;
 const SLOT_BYTES = 32;
+const CATALOG_BYTES_AT = 24;
 const VERSION = 1;
 const STATE = { unsynced: 0, synced: 1, closed: 2 };
 
 export interface FoundEnds {
   /** Whether nothing beyond these ends was acknowledged. */
   readonly isExact: boolean;
+  /** The catalog's records take at least this much. */
+  readonly catalogBytes: number;
   find(topic: string, segmentId: number): number | undefined;
 }
 
@@ -59,7 +63,7 @@ export function readEnds(
     };
   });
   const head = slots.shift();
-  if (head?.id !== VERSION) return { isExact: false, find: () => undefined };
+  if (head?.id !== VERSION) return { isExact: false, catalogBytes: 0, find: () => undefined };
   // While the system runs, it keeps every write, synced or not.
   const isExact =
     head.value === STATE.closed || (systemBootId !== undefined && head.hash === hash(systemBootId));
@@ -67,7 +71,13 @@ export function readEnds(
   const ends = new Map(
     trusted.flatMap((slot) => (slot ? [[`${slot.hash}/${slot.id}`, slot.value]] : [])),
   );
-  return { isExact, find: (topic, segmentId) => ends.get(`${hash(topic)}/${segmentId}`) };
+  // An interrupted start may have rewritten the catalog.
+  const catalogBytes = superblock.isRegistered ? view.getFloat64(CATALOG_BYTES_AT, true) : 0;
+  return {
+    isExact,
+    catalogBytes,
+    find: (topic, segmentId) => ends.get(`${hash(topic)}/${segmentId}`),
+  };
 }
 
 export class EndsFile {
@@ -139,9 +149,10 @@ export class EndsFile {
   }
 
   /** Records that the ends are final. All records, and the catalog, must be synced. */
-  close(): void {
+  close(catalogBytes: number): void {
     this.write();
     this.#file?.sync();
+    this.#view.setFloat64(CATALOG_BYTES_AT, catalogBytes, true);
     this.#encode(0, 0, VERSION, STATE.closed);
     this.write();
     this.#file?.sync();

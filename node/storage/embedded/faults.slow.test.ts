@@ -147,6 +147,36 @@ test('a failed call while a crashed store is opened loses no record, and leaves 
   }
 }, 120_000);
 
+test.each(['store', 'backup'])('a %s whose catalogs are both cut does not open', async (kind) => {
+  const { world, store } = await make(5);
+  await world.settle(store.backup('backup'));
+  await world.settle(store.close());
+  const disk = world.backups.get(kind) ?? world.disk;
+  for (const path of [CATALOG_PATH, `${CATALOG_PATH}.copy`]) disk.open(path).truncate(100);
+  for (let attempt = 0; attempt < 2; attempt += 1)
+    expect(() => world.open(disk)).toThrow('damaged or incomplete');
+});
+
+test('a store whose files were deleted stops accepting records', async () => {
+  const { clock, disk, topic } = await make(1);
+  clock.advance(1000);
+  for (const name of disk.list('storage')) disk.remove(`storage/${name}`);
+  expect(() => topic.push('a')).toThrow('deleted or moved');
+});
+
+test('a store shrinks while its cursor stays one record behind', async () => {
+  const { world, clock, disk, topic } = await make(0);
+  void topic.setRetention({ untilCommitted: true });
+  await world.settle(topic.writeFrom(Array<Uint8Array>(600).fill(VALUE)));
+  for (let second = 0; second < 20; second += 1) {
+    await world.settle(topic.cursor('c').commit(await world.settle(topic.write('trickle'))));
+    clock.advance(1000);
+  }
+  expect(disk.usedBytes()).toBeLessThan(14 * MIB);
+  disk.crash();
+  expect(world.restart().topic('t').cursor('c').read()).toMatchObject([{ offset: 619 }]);
+});
+
 describe('a shortage', () => {
   test('of descriptors makes a write wait, but not close()', async () => {
     const { world, clock, store, topic } = await make(0);
@@ -225,6 +255,33 @@ describe('backup()', () => {
     await expect(world.settle(topic.write('a'))).rejects.toMatchObject({ code: 'DISK_FAILED' });
     expect(await world.settle(store.backup('copy'))).toEqual({ recordCount: 4, lostCount: 1 });
     expect(readPastDamage(world.open(world.backups.get('copy')).topic('t')).lost).toEqual([[4, 5]]);
+  });
+
+  test('can be repeated after a kill, but not while it runs', async () => {
+    const { world, store } = await make(50);
+    void store.backup('copy');
+    await expect(store.backup('copy')).rejects.toMatchObject({ code: 'DATA_DIR_LOCKED' });
+    await world.settle(store.flushed());
+    world.backups.get('copy')?.kill();
+    expect(await world.settle(world.restart().backup('copy'))).toMatchObject({ recordCount: 50 });
+    expect([...world.open(world.backups.get('copy')).topic('t').records()]).toHaveLength(50);
+  });
+
+  test('frees its space if it fails, and never clears a store', async () => {
+    const { world, store, topic } = await make(0);
+    await world.settle(topic.writeFrom(Array<Uint8Array>(50).fill(VALUE)));
+    const backup = store.backup('copy');
+    const target = world.backups.get('copy')!;
+    target.faults = { ...CRASH_ONLY, capacityBytes: 2 * MIB };
+    await expect(world.settle(backup)).rejects.toMatchObject({ code: 'DISK_FULL' });
+    expect(target.usedBytes()).toBe(0);
+    target.faults = CRASH_ONLY;
+    await world.settle(store.backup('copy'));
+    target.create('unfinished-backup').close();
+    await expect(store.backup('copy')).rejects.toThrow('not empty');
+    await world.settle(world.open(target).close());
+    target.remove('storage/superblock');
+    await expect(store.backup('copy')).rejects.toThrow('not empty');
   });
 
   test('leaves a directory that does not open if it is interrupted', async () => {

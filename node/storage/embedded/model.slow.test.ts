@@ -42,6 +42,12 @@ const BUGS: TrialBugs = {
     replace: 'this.#openBytes > 0',
     trial: 'no commit',
   },
+  ConsumerPassesWrite: {
+    file: `${FOLDER}/turns.ts`,
+    find: 'turn.separateCommits.push(own)',
+    replace: '(turn.separateCommits.push(own), apply())',
+    trial: 'consume() commits',
+  },
   FailedRecordsCommitted: {
     file: `${FOLDER}/consumer.ts`,
     find: '(await this.#handle(records))',

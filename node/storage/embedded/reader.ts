@@ -1,6 +1,7 @@
 /** Reads the durable records of an embedded topic one after the other, and waits for more. */
 import { checkOptions, type Kind, type OptionsOf } from '../../../base/arguments.ts';
 import { assert } from '../../../base/assert.ts';
+import type { BufferSource } from '../../../base/binary/bufferPool.ts';
 import { isWalrusError, type WalrusError } from '../../../base/errors.ts';
 import { KIB, MIB, type Offset } from '../../../base/units.ts';
 import { batchSizeOf } from '../../../protocol/recordBatch.ts';
@@ -16,6 +17,10 @@ const READS_PER_TURN_MAX = 8;
 const LIST_BYTES_MAX = 16 * MIB;
 const NO_HEADERS: readonly EmbeddedHeader[] = [];
 const NO_BYTES: Buffer = Buffer.alloc(0);
+/** A read overwrites them, so zeros would only cost time. */
+const UNFILLED_BUFFERS: BufferSource = {
+  take: (sizeBytes) => new Uint8Array(Buffer.allocUnsafeSlow(sizeBytes).buffer),
+};
 
 /** A header of a record that was read. */
 export interface EmbeddedHeader extends RecordHeader {
@@ -103,7 +108,10 @@ export class RecordReader {
   }
 
   next(): EmbeddedRecord | null {
-    const record = this.peek();
+    return this.#pass(this.peek());
+  }
+
+  #pass(record: EmbeddedRecord | null): EmbeddedRecord | null {
     this.#peeked = null;
     if (record) this.position = (record.offset + 1) as Offset;
     if (this.position === this.#bytesEnd) this.releaseBuffers();
@@ -115,7 +123,8 @@ export class RecordReader {
     const records: EmbeddedRecord[] = [];
     try {
       for (let bytes = 0; records.length < maxRecords && bytes < LIST_BYTES_MAX;) {
-        const record = this.next();
+        // Nothing can end the reader or delete records within this loop.
+        const record = this.#pass(records.length === 0 ? this.peek() : this.#decodeNext());
         if (record === null) break;
         records.push(record);
         bytes += (record.key?.length ?? 0) + (record.value?.length ?? 0);
@@ -148,8 +157,9 @@ export class RecordReader {
   }
 
   #read(): void {
-    const { bytes, nextOffset } = this.#log.reads.read(this.position, READ_BYTES);
+    const { bytes, nextOffset } = this.#log.reads.read(this.position, READ_BYTES, UNFILLED_BUFFERS);
     assert(nextOffset > this.position, 'A durable record is read, or named in an error');
+    new Uint8Array(bytes.buffer).fill(0, bytes.byteOffset + bytes.length); // no stale memory is left
     this.#bytes = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length); // so its views are Buffers too
     this.#bytesEnd = nextOffset;
     this.#batchStart = 0;
@@ -189,20 +199,13 @@ export class RecordReader {
   }
 }
 
+/** An iterator over a Buffer returns Buffers, also for a compressed batch. */
 function recordOf(records: RecordIterator): EmbeddedRecord {
   return {
     offset: records.offset,
     timestampMs: records.timestampMs,
-    key: bufferOf(records.key()),
-    value: bufferOf(records.value()),
-    headers:
-      records.headersCount === 0
-        ? NO_HEADERS
-        : records.headers().map(({ key, value }) => ({ key, value: bufferOf(value) })),
+    key: records.key() as Buffer | null,
+    value: records.value() as Buffer | null,
+    headers: records.headersCount === 0 ? NO_HEADERS : (records.headers() as EmbeddedHeader[]),
   };
-}
-
-/** The records of a compressed batch are no views of what was read. */
-function bufferOf(bytes: Uint8Array | null): Buffer | null {
-  return bytes === null || Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes);
 }

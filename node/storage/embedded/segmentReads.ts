@@ -3,6 +3,7 @@
  * engine has found damage in one, it is read through `Salvage`.
  */
 import { assertDefined } from '../../../base/assert.ts';
+import type { BufferSource } from '../../../base/binary/bufferPool.ts';
 import { concatBytes } from '../../../base/binary/bytes.ts';
 import { isWalrusError, WalrusError } from '../../../base/errors.ts';
 import { KIB, offset, type Offset } from '../../../base/units.ts';
@@ -48,13 +49,13 @@ export class SegmentReads {
   }
 
   /** Reads from the segment that has an offset. */
-  read(from: Offset, maxBytes: number): ReadResult {
+  read(from: Offset, maxBytes: number, buffers?: BufferSource): ReadResult {
     const { entry, durableOffset } = this.#topic;
     this.#topic.checkKept(from);
     const found = entry.segments.findLast(({ baseOffset }) => baseOffset <= from);
     const segment = assertDefined(found, 'A record that is kept has a segment');
     return (
-      unlessDamaged(segment, () => segment.read(from, durableOffset, maxBytes)) ??
+      unlessDamaged(segment, () => segment.read(from, durableOffset, maxBytes, buffers)) ??
       this.#salvage(segment, from, maxBytes)
     );
   }

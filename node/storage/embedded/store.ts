@@ -9,6 +9,7 @@ import { SILENT } from '../../../base/system/log.ts';
 import type { Engine } from '../engine.ts';
 import { checkName } from './arguments.ts';
 import { Backup, type BackupResult } from './backup.ts';
+import { withBackupTarget } from './backupTarget.ts';
 import type { TopicEntry } from './directory.ts';
 import { StoreFiles, type OpenEmbeddedOptions } from './storeFiles.ts';
 import { EmbeddedTopic } from './topic.ts';
@@ -64,7 +65,7 @@ export class EmbeddedStore {
       reject: (error) => turns.reject(error),
       flushed: () => turns.flushed(),
       changed: () => turns.changed(),
-      afterWrites: (apply) => turns.afterWrites(apply),
+      afterWrites: (apply, isSeparate) => turns.afterWrites(apply, isSeparate),
       wallMs: () => Math.floor(clock.wallMs()),
     };
     directory.onDeletion = () => upkeep.shrinkLater();
@@ -129,7 +130,7 @@ export class EmbeddedStore {
   /**
    * Copies the store to a new or empty directory, while reads and writes continue. The copy has all
    * topics and cursors as of one moment, with everything that was accepted before this call.
-   * @throws {WalrusError} WRONG_DATA_DIR, DISK_FULL, DISK_FAILED, SHUTTING_DOWN
+   * @throws {WalrusError} WRONG_DATA_DIR, DATA_DIR_LOCKED, DISK_FULL, DISK_FAILED, SHUTTING_DOWN
    */
   async backup(directory: string): Promise<BackupResult> {
     checkArgument('The directory of backup()', directory, NON_EMPTY_STRING);
@@ -138,11 +139,12 @@ export class EmbeddedStore {
     };
     checkOpen();
     const openDisk = assertDefined(this.#options.openDisk, 'A store can open other directories');
-    const backup = new Backup(this.engine, openDisk(directory), checkOpen);
-    // After a failure, what is durable is still worth a copy.
-    if (!this.engine.problem) await this.#turns.flushed();
-    checkOpen();
-    return await backup.copy(this.#logs()).finally(() => this.#host.upkeep.shrinkLater());
+    return await withBackupTarget(openDisk(directory), async (target) => {
+      // After a failure, what is durable is still worth a copy.
+      if (!this.engine.problem) await this.#turns.flushed();
+      checkOpen();
+      return await new Backup(this.engine, target, checkOpen).copy(this.#logs());
+    }).finally(() => this.#host.upkeep.shrinkLater());
   }
 
   /**

@@ -21,7 +21,8 @@ import {
   SUPERBLOCK_BYTES,
   SUPERBLOCK_PATH,
 } from '../superblock.ts';
-import { CatalogCopy, repairCatalog } from './catalogCopy.ts';
+import { BACKUP_MARKER_PATH, removeBackupMarker } from './backupTarget.ts';
+import { CatalogCopy, countRecordBytes, repairCatalog } from './catalogCopy.ts';
 import { Directory } from './directory.ts';
 import { EndsFile, readEnds } from './endsFile.ts';
 import { readIfPossible, withFile } from './sideFiles.ts';
@@ -88,7 +89,10 @@ export class StoreFiles implements CommitObserver {
     this.#superblockFile = disk.open(SUPERBLOCK_PATH);
     const { newest } = assertDefined(readSuperblocks(disk), 'A formatted disk has superblocks');
     if (repairCatalog(disk, newest)) logger.log('warn', 'The catalog was repaired from its copy');
-    const recovery = new TopicRecovery(readEnds(disk, newest, systemBootId));
+    const foundEnds = readEnds(disk, newest, systemBootId);
+    checkCatalogSize(disk, foundEnds.catalogBytes);
+    removeBackupMarker(disk);
+    const recovery = new TopicRecovery(foundEnds);
     const engine = this.#openEngine(options, recovery);
     this.engine = engine;
     this.ends = new EndsFile(disk, engine.identity, {
@@ -157,6 +161,14 @@ export class StoreFiles implements CommitObserver {
     if (error) this.engine.parts.commit.fail(error);
   }
 
+  /** Makes the store read-only if its files are gone, as writes to them would still succeed. */
+  verifyPresence(): void {
+    failureOf(() => {
+      if (this.#disk.exists(SUPERBLOCK_PATH)) return;
+      this.engine.parts.commit.fail('the files of the store have been deleted or moved');
+    });
+  }
+
   beforeCommit(operations: readonly DiskOperation[]): void {
     this.verifyOwner();
     this.checkHealthy();
@@ -181,8 +193,7 @@ export class StoreFiles implements CommitObserver {
       // After a failure here, the next start is like one after a crash.
       failureOf(() => {
         this.#syncCatalog();
-        this.#copy.close();
-        this.ends.close();
+        this.ends.close(this.#copy.close());
         this.#disk.syncDirectory(STORAGE_DIRECTORY);
       });
     } finally {
@@ -195,9 +206,18 @@ export class StoreFiles implements CommitObserver {
   }
 }
 
+/** A catalog that was cut would pass for an older one, and its missing blocks for free space. */
+function checkCatalogSize(disk: Disk, wantedBytes: number): void {
+  if (wantedBytes === 0 || countRecordBytes(readIfPossible(disk, CATALOG_PATH)) >= wantedBytes)
+    return;
+  const message = `Cannot open the store: ${CATALOG_PATH} and its copy are damaged or incomplete; ${RESTORE_ADVICE}`;
+  throw new WalrusError('DISK_FAILED', message, { details: { file: CATALOG_PATH } });
+}
+
 function formatIfEmpty({ disk, random }: OpenEmbeddedOptions): void {
   // Before the superblocks are read, as another process may be creating the store right now.
   const hasData =
+    disk.exists(BACKUP_MARKER_PATH) ||
     disk.list(STORAGE_DIRECTORY).some((name) => name.startsWith('arena-')) ||
     readIfPossible(disk, CATALOG_PATH).length >= PAGE_BYTES;
   const identity = readDiskIdentity(disk);

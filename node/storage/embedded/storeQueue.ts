@@ -19,6 +19,8 @@ import { lacksDescriptors } from './storeDisk.ts';
 
 /** From this size on, it pays to form the next group while the disk works. */
 const BLOCKING_BYTES_MAX = 128 * KIB;
+/** After a longer sync, the thread pool adds little to the next, or the program has other work. */
+const FAST_SYNC_MS_MAX = 1;
 const DESCRIPTOR_RETRY_MS = 100;
 
 export interface CommitObserver {
@@ -42,6 +44,7 @@ export class StoreQueue implements DiskQueue {
   readonly #runner: OperationRunner;
   readonly #clock: Clock;
   readonly #policy = new SyncPolicy();
+  #lastSyncMs = 0;
   #isClosed = false;
 
   constructor(disk: Disk, clock: Clock) {
@@ -78,10 +81,12 @@ export class StoreQueue implements DiskQueue {
     let bytes = 0;
     for (const each of commit.operations) if (each.kind === 'write') bytes += bytesOfWrite(each);
     const isSmall = files.length === 1 && bytes <= BLOCKING_BYTES_MAX;
-    if (this.observer && !(isSmall && this.#policy.mayBlock())) {
-      syncInBackground(files, (error) =>
-        this.#end(commit, error, this.#clock.monotonicMs() - startMs),
-      );
+    const isFast = this.#lastSyncMs <= FAST_SYNC_MS_MAX;
+    if (this.observer && !(isSmall && this.#policy.mayBlock() && isFast)) {
+      syncInBackground(files, (error) => {
+        this.#lastSyncMs = this.#clock.monotonicMs() - startMs;
+        this.#end(commit, error, this.#lastSyncMs);
+      });
       return;
     }
     const error = failureOf(() => files.forEach((file) => file.sync()));

@@ -32,7 +32,10 @@ export interface TopicHost extends LogHost, ReaderHost, ConsumerHost {
   flushed(): Promise<void>;
   /** The same after `change`. It does not wait for records that a full disk holds back. */
   changed(): Promise<void>;
-  /** Calls `apply` once all writes so far are durable. Resolves when its changes are too. */
-  afterWrites(apply: () => void): Promise<void>;
+  /**
+   * Calls `apply` once all writes so far are durable. Resolves when its changes are too.
+   * @param isSeparate - Whether this turn's writes may resolve before that.
+   */
+  afterWrites(apply: () => void, isSeparate: boolean): Promise<void>;
   wallMs(): number;
 }

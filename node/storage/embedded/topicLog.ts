@@ -40,6 +40,8 @@ export class TopicLog {
   readonly #host: LogHost;
   /** Whether the block in which an earlier process stopped is known to have its space. */
   #isPreallocated = false;
+  /** A segment that takes no further batch. */
+  #ending: StoredReplica | null = null;
   #listeners: Set<() => void> | null = null;
   #ageTimer: Timer | null = null;
 
@@ -82,7 +84,11 @@ export class TopicLog {
   /** As `StoredReplica.reserve`, in a new segment if one is due. */
   reserve(batchBytes: number): number {
     const { last } = this;
-    if (last.damage || (batchBytes > last.log.reservedBytes && this.#isFull(last))) {
+    if (
+      last.damage ||
+      last === this.#ending ||
+      (batchBytes > last.log.reservedBytes && this.#isFull(last))
+    ) {
       this.#roll();
       this.retain();
     }
@@ -104,6 +110,7 @@ export class TopicLog {
 
   #roll(): void {
     assert(!this.hasOpenBatch, 'An open batch stays in the segment that has its space');
+    this.#ending = null;
     this.#host.directory.addSegment(this.entry, this.last.tail);
   }
 
@@ -142,6 +149,16 @@ export class TopicLog {
       last.record.blocks.some(({ address }) => address >= fromAddress)
     )
       this.deleteBefore(startOffset, 0);
+  }
+
+  /**
+   * A topic with a trickle of writes may never be quite drained, and take days to fill its block.
+   * If that lies beyond an address, this ends its segment, which the next deletions then free.
+   */
+  moveBelow(endAddress: number): void {
+    const { last, startOffset } = this;
+    if (startOffset <= last.baseOffset) return;
+    if (last.record.blocks.some(({ address }) => address >= endAddress)) this.#ending = last;
   }
 
   deleteBefore(wanted: number, replacedBytesMin = REPLACED_BYTES_MIN): void {

@@ -3,13 +3,14 @@
  * commit and one promise.
  *
  * A crash may keep any part of a group. So a cursor's commit that follows unfinished writes is
- * applied only once they are durable, and its turn takes a second group.
+ * applied only once they are durable, and its turn takes a second group. That of `consume()` has a
+ * promise of its own instead, and shares the second group with the next writes.
  */
 import { isWalrusError, WalrusError } from '../../../base/errors.ts';
 import type { Clock } from '../../../base/system/clock.ts';
 import { MIB } from '../../../base/units.ts';
 import type { Engine } from '../engine.ts';
-import { PENDING_BYTES_MAX } from '../groupCommit.ts';
+import { PENDING_BYTES_MAX, type GroupCommit } from '../groupCommit.ts';
 import { lacksDescriptors } from './storeDisk.ts';
 import type { StoreFiles } from './storeFiles.ts';
 import type { Sealable } from './topicHost.ts';
@@ -19,6 +20,8 @@ import type { Upkeep } from './upkeep.ts';
 
 /** Without syncs, waiting records are written as soon as they have this size. */
 const UNSYNCED_BYTES_MAX = 2 * MIB;
+/** For so long, a store may go on accepting records after its files were deleted. */
+const PRESENCE_CHECK_MS = 1000;
 
 /** Callers that wait for a group. */
 interface Turn {
@@ -34,6 +37,10 @@ interface Turn {
   readonly logs: Set<TopicLog>;
   /** Those that wait for writes. */
   readonly commits: (() => void)[];
+  /** Whether its promise stands for one of them. */
+  coversCommit: boolean;
+  /** They fail with it, but not for an earlier failure that it reports. */
+  readonly separateCommits: Turn[];
   /** Undefined until its groups have ended; null if they have succeeded. */
   outcome: WalrusError | null | undefined;
 }
@@ -42,6 +49,7 @@ interface Turn {
 export class Turns {
   readonly #files: StoreFiles;
   readonly #engine: Engine;
+  readonly #groups: GroupCommit;
   readonly #clock: Clock;
   readonly #upkeep: Upkeep;
   /** The batches of this turn. */
@@ -50,10 +58,11 @@ export class Turns {
   #present: Turn | null = null;
   /** Earlier turns, which settle in order. */
   readonly #inFlight: Turn[] = [];
-  /** Deletions on a full disk, which may pass them. */
+  /** Those that wait only for the catalog: deletions on a full disk, and separate commits. */
   readonly #passing = new Set<Turn>();
   #waitingCommitCount = 0;
   readonly #unseen = new UnseenErrors();
+  #presenceDueMs = 0;
   #isListAdmitted = false;
   #isClosed = false;
   #onDrained: (() => void) | null = null;
@@ -61,6 +70,7 @@ export class Turns {
   constructor(files: StoreFiles, clock: Clock, upkeep: Upkeep) {
     this.#files = files;
     this.#engine = files.engine;
+    this.#groups = files.engine.parts.commit;
     this.#clock = clock;
     this.#upkeep = upkeep;
   }
@@ -80,22 +90,42 @@ export class Turns {
     if (!this.#engine.problem) return this.flushed();
     this.#end();
     const turn = newTurn();
+    this.#settleWithCatalog(turn);
+    return turn.promise;
+  }
+
+  #settleWithCatalog(turn: Turn): void {
     this.#passing.add(turn);
     this.#engine.flushCatalog((error) => {
       this.#passing.delete(turn);
       turn.settle(error);
     });
-    return turn.promise;
   }
 
-  afterWrites(apply: () => void): Promise<void> {
+  afterWrites(apply: () => void, isSeparate: boolean): Promise<void> {
     const turn = this.#handOut();
+    if (!isSeparate) {
+      if (this.#applyOrQueue(turn, apply)) turn.coversCommit = true;
+      return turn.promise;
+    }
+    const own = newTurn();
+    turn.separateCommits.push(own);
+    this.#applyOrQueue(turn, () => {
+      apply();
+      this.#files.directory.writeNotes();
+      this.#settleWithCatalog(own);
+    });
+    return own.promise;
+  }
+
+  /** Returns whether the commit has to wait. */
+  #applyOrQueue(turn: Turn, apply: () => void): boolean {
     const mustWait = this.#engine.pendingBytes + this.#openBytes + this.#waitingCommitCount > 0;
     if (mustWait) {
       turn.commits.push(apply);
       this.#waitingCommitCount += 1;
     } else apply();
-    return turn.promise;
+    return mustWait;
   }
 
   #handOut(): Turn {
@@ -111,12 +141,21 @@ export class Turns {
       turn.settle(closedError());
       return turn;
     }
-    this.#files.verifyOwner();
+    this.#verifyFiles();
     this.#present = turn;
+    this.#groups.isHeld = true; // or background work would take a sync of its own first
     this.#clock.defer(() => {
       if (this.#present === turn) this.#end();
     });
     return turn;
+  }
+
+  #verifyFiles(): void {
+    this.#files.verifyOwner();
+    const nowMs = this.#clock.monotonicMs();
+    if (nowMs < this.#presenceDueMs) return;
+    this.#presenceDueMs = nowMs + PRESENCE_CHECK_MS;
+    this.#files.verifyPresence();
   }
 
   /** Passes the records of the open batches to the engine as one group. */
@@ -131,6 +170,7 @@ export class Turns {
     this.#files.directory.writeNotes();
     this.#inFlight.push(turn);
     this.#engine.flush((error) => (error ? this.#finish(turn, error) : this.#onWritten(turn)));
+    this.#groups.isHeld = false;
     this.#engine.commitNow();
   }
 
@@ -145,12 +185,14 @@ export class Turns {
     ends.write();
     directory.writeNotes();
     this.#upkeep.onWritten();
-    if (turn.commits.length === 0) this.#finish(turn, null);
-    else this.#engine.flushCatalog((error) => this.#finish(turn, error));
+    if (turn.coversCommit || (turn.coversEarlier && this.#passing.size > 0))
+      this.#engine.flushCatalog((error) => this.#finish(turn, error));
+    else this.#finish(turn, null);
   }
 
   #finish(finished: Turn, error: WalrusError | null): void {
     finished.outcome = error;
+    if (error) for (const commit of finished.separateCommits) commit.settle(error);
     for (let turn = this.#inFlight[0]; turn?.outcome !== undefined; turn = this.#inFlight[0]) {
       this.#inFlight.shift();
       if (turn.outcome && !turn.isHandedOut) this.#unseen.add(turn.outcome);
@@ -172,7 +214,7 @@ export class Turns {
       this.#onDrained = null;
       this.#clock.defer(done); // not in the middle of a group's callbacks
     };
-    this.#engine.parts.commit.onFull = () => this.#onDrained?.();
+    this.#groups.onFull = () => this.#onDrained?.();
   }
 
   /** The engine is closed. @throws {WalrusError} a failure that no promise has reported */
@@ -212,7 +254,7 @@ export class Turns {
       if (error.code === 'DISK_FULL') turn.noSpace = error;
       else if (lacksDescriptors(error))
         turn.noSpace = new WalrusError('DISK_FULL', error.message, error);
-      else this.#engine.parts.commit.fail(error);
+      else this.#groups.fail(error);
       throw turn.noSpace ?? error;
     }
   }
@@ -270,6 +312,8 @@ function newTurn(): Turn {
     noSpace: null,
     logs: new Set(),
     commits: [],
+    coversCommit: false,
+    separateCommits: [],
     outcome: undefined,
   };
 }

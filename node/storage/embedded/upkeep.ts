@@ -25,6 +25,7 @@ interface Log {
   readonly durableOffset: number;
   seal(sealedOffset: number): void;
   vacate(fromAddress?: number): void;
+  moveBelow(endAddress: number): void;
 }
 
 type Job = 'release' | 'shrink' | 'cut' | 'checkpoint';
@@ -86,7 +87,12 @@ export class Upkeep {
   }
 
   #shrink(keptCount: number): void {
-    for (const log of this.#logs()) log.vacate();
+    const { allocator, prewriter } = this.#files.engine.parts;
+    const neededCount = allocator.usedChunkCount + Math.max(keptCount, prewriter.wantedCount);
+    for (const log of this.#logs()) {
+      log.vacate();
+      log.moveBelow(neededCount * CHUNK_BYTES);
+    }
     this.#files.engine.flushCatalog(() => this.#cut(keptCount));
   }
 

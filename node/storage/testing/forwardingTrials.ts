@@ -10,8 +10,10 @@ import { between, chance, pick, type Random } from '../../../base/system/random.
 import { effort } from '../../../base/testing/effort.ts';
 import { testSeeds } from '../../../base/testing/seeds.ts';
 import { KIB } from '../../../base/units.ts';
+import type { EmbeddedCursor } from '../embedded/cursor.ts';
 import type { EmbeddedRecord } from '../embedded/reader.ts';
 import type { EmbeddedStore } from '../embedded/store.ts';
+import type { EmbeddedTopic } from '../embedded/topic.ts';
 import { arenaPath } from '../geometry.ts';
 import { SUPERBLOCK_PATH } from '../superblock.ts';
 import { EmbeddedWorld, readPastDamage } from './embeddedWorld.ts';
@@ -238,8 +240,31 @@ async function forwarding(): Promise<void> {
   }
 }
 
+type Mover = (world: EmbeddedWorld, cursor: EmbeddedCursor, moved: EmbeddedTopic) => unknown;
+
+const moveAndCommit: Mover = ({ random, clock }, cursor, moved) => {
+  const error = failureOf(() => {
+    for (let step = 0; step < 4; step += 1) {
+      const at = moved.push(new Uint8Array(pick(random, [10, 200 * KIB])));
+      if (chance(random, 0.5)) moved.sealNow(); // as for an atomic list
+      if (chance(random, 0.5)) clock.step();
+      void cursor.commit(at + 1);
+      clock.advance(pick(random, [0, 1]));
+    }
+  });
+  assert.ok(error === null || error.code === 'DISK_FAILED');
+};
+
+const moveInHandler: Mover = async (world, cursor, moved) => {
+  const move = async (): Promise<void> => {
+    await cursor.commit(moved.durableOffset);
+    await cursor.consume(() => moved.push('a'), { maxRecords: 1 });
+  };
+  await assert.rejects(world.settle(move()), { code: /DISK_FAILED|CORRUPT_SEGMENT/ });
+};
+
 /** Moves records to another topic without awaiting their write, until the disk dies. */
-async function moves(): Promise<void> {
+async function moves(move: Mover): Promise<void> {
   for (const seed of testSeeds(effort(4, 40))) {
     const world = new EmbeddedWorld({}, seed);
     let store = world.open();
@@ -249,15 +274,7 @@ async function moves(): Promise<void> {
       const moved = store.topic('moved');
       assert.ok(cursor.committedOffset <= moved.durableOffset, 'a commit has outlived a write');
       world.faults.fail('EIO', life, Infinity);
-      const error = failureOf(() => {
-        for (let step = 0; step < 4; step += 1) {
-          const at = moved.push(new Uint8Array(pick(world.random, [10, 200 * KIB])));
-          if (chance(world.random, 0.5)) world.clock.step();
-          void cursor.commit(at + 1);
-          world.clock.advance(pick(world.random, [0, 1]));
-        }
-      });
-      assert.ok(error === null || error.code === 'DISK_FAILED');
+      await move(world, cursor, moved);
       world.faults.heal();
       world.disk.crash();
       store = world.restart();
@@ -267,5 +284,6 @@ async function moves(): Promise<void> {
 
 export const FORWARDING_TRIALS: Readonly<Record<string, () => Promise<void>>> = {
   'every acknowledged record is delivered, or named in an error': forwarding,
-  'no commit outlives an earlier write': moves,
+  'no commit outlives an earlier write': () => moves(moveAndCommit),
+  'consume() commits after the writes of its handler': () => moves(moveInHandler),
 };
