@@ -18,6 +18,7 @@ import { CLUSTER_LABEL, MANAGER, MANAGER_LABEL } from '../desired/names.ts';
 import type { OperatorDefaults } from '../desired/types.ts';
 import { isKubeError } from '../kube/api.ts';
 import type { KubeApi } from '../kube/api.ts';
+import { withCircuitBreaker } from '../kube/circuitBreaker.ts';
 import { Deposed, LeaderElection } from '../kube/lease.ts';
 import type { Term } from '../kube/lease.ts';
 import { ListWatch } from '../kube/listWatch.ts';
@@ -280,7 +281,10 @@ export class Operator {
   /** Everything that writes belongs to this term. */
   #lead(term: Term): void {
     if (this.#isStopping) return;
-    const { api, admin, clock, random, logger, connectTopics, connectUsers } = this.#options;
+    const { admin, clock, random, logger, connectTopics, connectUsers } = this.#options;
+    const hasNoCluster = (namespace: string): boolean =>
+      [...this.#clusters.objects.keys()].every((key) => !key.startsWith(`${namespace}/`));
+    const api = withCircuitBreaker(this.#options.api, clock, hasNoCluster);
     logger.log('info', 'this operator leads');
     const applier = new Applier({ api, admin, logger, term });
     const events = new EventRecorder({ api, clock, logger, term, identity: this.#identity });

@@ -207,6 +207,7 @@ export class TopicReconciler {
         });
     } catch (error) {
       if (!isWalrusError(error) || isSilence(error)) throw error;
+      if (found === null) await disown(owners, topic);
       await this.#writeStatus(topic, ['False', 'Refused', error.message], found);
       // A new cluster has all features within seconds.
       return error.code !== 'FEATURE_UNAVAILABLE';
@@ -317,6 +318,12 @@ export class TopicReconciler {
 
 const PAUSED =
   'The topic does not match the spec. Unset spec.paused on the WalrusCluster to apply pending changes';
+
+/** A topic that was rejected gives no claim to one that somebody else creates later. */
+async function disown(owners: Visit['owners'], topic: WalrusTopic): Promise<void> {
+  const rest = new Map(owners?.entries);
+  if (rest.delete(topicNameOf(topic))) await owners?.save(rest);
+}
 
 async function look(admin: TopicAdmin, info: TopicInfo): Promise<FoundTopic> {
   const { name, topicId, replicas, partitions } = info;

@@ -176,8 +176,13 @@ export class UserKeeper {
     untold.set(user.metadata.uid, await this.#reports.write(user, status));
     const { add, remove, limits } = change;
     assertHeld(term);
-    if (add.length + remove.length > 0) await admin.alterAcls({ add, remove });
-    if (Object.keys(limits).length > 0) await admin.alterUserQuotas(name, limits);
+    try {
+      if (add.length + remove.length > 0) await admin.alterAcls({ add, remove });
+    } finally {
+      // An invalid ACL must not free a user from its quotas.
+      assertHeld(term);
+      if (Object.keys(limits).length > 0) await admin.alterUserQuotas(name, limits);
+    }
     await this.#record(user, userWords(change));
     return afterChange(before, change);
   }

@@ -2,10 +2,12 @@
  * Planted bugs of the operator: each breaks one of its promises, to show that the stories notice.
  */
 import type { SourceChange } from '../../base/testing/plant.ts';
+import { CONSENT_BUGS } from './consentBugs.ts';
 import { HOST_BUGS } from './hostBugs.ts';
 import { NO_DISK_NEEDED, POOL_BUGS } from './poolBugs.ts';
 
 export type StoryName =
+  | (typeof CONSENT_BUGS)[number]['story']
   | (typeof HOST_BUGS)[number]['story']
   | (typeof POOL_BUGS)[number]['story']
   | 'boundMeanwhile'
@@ -701,5 +703,6 @@ export const OPERATOR_BUGS: readonly OperatorBug[] = [
     ],
   },
   ...POOL_BUGS,
+  ...CONSENT_BUGS,
   ...HOST_BUGS,
 ];

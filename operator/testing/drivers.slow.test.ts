@@ -1,34 +1,13 @@
 /** Drains and healing with other volume drivers, and beside a node that never joined. */
 import { expect, jest, test } from '@jest/globals';
+import { ZFS_LABEL, withDriver } from './consentStories.ts';
 import { ModelPlatform } from './modelPlatform.ts';
-import { NAME, type PoolOptions } from './poolTrial.ts';
+import { NAME } from './poolTrial.ts';
 import { NAMESPACE } from './world.ts';
 
 const MINUTE_MS = 60_000;
-const ZFS_LABEL = 'openebs.io/nodeid';
 
 jest.setTimeout(2 * MINUTE_MS);
-
-/** @param key - By which its volumes name their hosts; null for no affinity. */
-async function withDriver(key: string | null, options: PoolOptions = {}): Promise<ModelPlatform> {
-  const platform = await ModelPlatform.start(options);
-  for (const ordinal of [1, 2, 3]) {
-    const matchExpressions = [{ key, operator: 'In', values: [platform.hostOf(ordinal)] }];
-    const nodeAffinity = {
-      required: { nodeSelectorTerms: key === null ? [] : [{ matchExpressions }] },
-    };
-    const spec = {
-      nodeAffinity,
-      csi: { driver: 'example.com' },
-      persistentVolumeReclaimPolicy: 'Delete',
-    };
-    const metadata = { namespace: '', name: platform.volumeOf(ordinal) };
-    platform.trial.world.server.put({ kind: 'PersistentVolume', metadata, spec });
-  }
-  platform.trial.killOperator(); // it reads each volume only once
-  await platform.trial.run(1.5 * MINUTE_MS);
-  return platform;
-}
 
 test.each(['annotation', 'spec'])(
   'a disk of another driver is replaced only by the %s',

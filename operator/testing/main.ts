@@ -26,6 +26,7 @@ async function tell(name: StoryName): Promise<void> {
   const pool = await import('./poolStories.ts');
   const hosts = await import('./hostStories.ts');
   const unattended = await import('./unattendedStories.ts');
+  const consent = await import('./consentStories.ts');
   const moves = await import('./moveStories.ts');
   const runs = await import('../plan/testing/randomRuns.ts');
   const scripted = await import('../plan/testing/scripted.ts');
@@ -56,6 +57,7 @@ async function tell(name: StoryName): Promise<void> {
     },
     hostsLost: removals.checkHostsLost,
     poolKeepsRecords: () => pool.poolUpgraded({ only: 'NoRecordLost' }),
+    ...consent.CONSENT_STORIES,
     ...hosts.HOST_STORIES,
     ...unattended.UNATTENDED_STORIES,
     forcedOut: pool.forcedOut,

@@ -1,7 +1,7 @@
 /**
  * The users and ACLs of model clusters, as the client library shows them to one operator.
  */
-import type { AccessRule } from '../../base/access/access.ts';
+import { type AccessRule, ruleProblem } from '../../base/access/access.ts';
 import { WalrusError } from '../../base/errors.ts';
 import type { UserQuotas } from '../../client/index.ts';
 import type { ClientAccess } from '../observe/clusterAccess.ts';
@@ -64,6 +64,8 @@ export class ModelUsers {
           act(`delete user ${name}`, ({ passwords }) => void passwords.delete(name)),
         alterAcls: ({ add = [], remove = [] }) =>
           act('alter rules', (access) => {
+            const [problem] = add.flatMap((rule) => ruleProblem(rule as AccessRule) ?? []);
+            if (problem !== undefined) throw new WalrusError('INVALID_CONFIG', problem);
             const left = access.rules.filter((rule) => !remove.some((each) => isSame(each, rule)));
             access.rules = [...left, ...(add as readonly AccessRule[])];
           }),

@@ -1,6 +1,6 @@
 /**
  * What a WalrusCluster grants to a team: a namespace other than its own (docs/adr/0420). Pure.
- * A team may be able to write its objects' status, so no decision here relies on one.
+ * A team may be able to write its objects' status, so no right depends on one.
  */
 import { ANY } from '../../../base/access/access.ts';
 import type { AccessRule } from '../../../base/access/access.ts';

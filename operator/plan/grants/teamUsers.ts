@@ -137,7 +137,9 @@ function ownerOf({ known, owners }: TeamFacts, user: WalrusUser): UserOwner {
   const name = userNameOf(user);
   const { namespace, uid } = user.metadata;
   const isAdopted = known.names.has(name) && (owners.get(name)?.keepsPassword ?? true);
-  return { namespace, uid, keepsPassword: isAdopted && user.spec.password === undefined };
+  // A forged status gains nothing here that `spec.password` would not.
+  const isInSecret = (user.spec.password ?? user.status?.passwordVersion) !== undefined;
+  return { namespace, uid, keepsPassword: isAdopted && !isInSecret };
 }
 
 /** One wrong line must not lock an application out. @returns the granted part, and what is not. */
