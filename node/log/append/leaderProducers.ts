@@ -43,13 +43,11 @@ export async function leaderProducers(
   const { table, transactions } = decodeSnapshot(snapshot);
   const starts = new Map(transactions.open.map((each) => [each.producerId, each.firstOffset]));
   const { producerIds } = router.metadata.transactions;
-  return table
-    .entries()
-    .map((each) => ({
-      ...each,
-      openSince: starts.get(each.producerId) ?? null,
-      isTransactional: starts.has(each.producerId) || producerIds.has(each.producerId),
-    }));
+  return table.entries().map((each) => ({
+    ...each,
+    openSince: starts.get(each.producerId) ?? null,
+    isTransactional: starts.has(each.producerId) || producerIds.has(each.producerId),
+  }));
 }
 
 async function snapshotHere(
