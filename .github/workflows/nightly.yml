@@ -14,7 +14,7 @@ jobs:
       fail-fast: false
       matrix:
         command:
-          - verify --only workflows full isolated package release examples console sso
+          - verify --only workflows full isolated package containers release examples console sso
           - verify --only chaos tiering upgrade
           - verify --only kafka
           - verify --only k8s

@@ -145,6 +145,7 @@ export const VERIFY: readonly VerifiedSuite[] = [
   ]),
   ...withInputs(PRODUCT, [
     row('package', 3, 'npm run e2e:package'),
+    row('containers', 10, 'npm run e2e:containers', { needs: 'namespaces' }),
     row('release', 3, 'npm run release'),
     row('examples', 4, 'npm run e2e:examples'),
     row('console', 3, 'npm run e2e:console --', { tests: '^e2e/console/' }),
