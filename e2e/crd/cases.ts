@@ -1,5 +1,6 @@
 /** What the API server takes as a WalrusCluster, and what it refuses, rule by rule. */
 import { settingEdges } from '../../crds/testing/settingEdges.ts';
+import { GRANT_CREATIONS } from './grantCases.ts';
 import { LOGIN_CREATIONS } from './loginCases.ts';
 import { OBJECT_STORE_CREATIONS } from './objectStoreCases.ts';
 import { POD_CREATIONS } from './podCases.ts';
@@ -273,6 +274,7 @@ export const CREATIONS: readonly Creation[] = [
   ...SECURITIES.map((security) => ({ spec: { security } })),
   ...NO_SECURITIES.map(([security, refusal]) => ({ spec: { security }, refusal })),
   ...OBJECT_STORE_CREATIONS,
+  ...GRANT_CREATIONS,
   ...LOGIN_CREATIONS,
   { name: 'sea-1', spec: {} },
   { name: '1sea', spec: {}, refusal: NAME },

@@ -24,6 +24,8 @@ function values(
 
 export const TOPIC_CREATIONS: readonly Creation[] = [
   topic({}),
+  topic({ clusterNamespace: 'ocean' }),
+  topic({ clusterNamespace: 'Ocean' }, 'must be a namespace name'),
   { spec: {}, refusal: 'cluster' },
   { spec: { cluster: 'Sea' }, refusal: CLUSTER },
   { spec: { cluster: '1sea' }, refusal: CLUSTER },

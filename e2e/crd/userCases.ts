@@ -15,6 +15,9 @@ function rule(fields: Fields, refusal?: string): Creation {
 
 export const USER_CREATIONS: readonly Creation[] = [
   user({}),
+  user({ secretTemplate: { labels: { team: 'shop' }, annotations: { note: 'a b' } } }),
+  user({ secretTemplate: { labels: { team: 'a b' } } }, 'must be labels'),
+  user({ secretTemplate: { annotations: { 'a b': '' } } }, 'must be annotations'),
   { spec: {}, refusal: 'cluster' },
   { spec: { cluster: 'Sea' }, refusal: 'must be the name of a WalrusCluster' },
   user({ userName: 'Ann Smith', deletionPolicy: 'Retain' }),
