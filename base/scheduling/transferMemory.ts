@@ -60,7 +60,7 @@ export interface TransferMemoryOptions {
   readonly otherBytes?: () => number;
   /** Treats all clients alike, which leaves one part and one overdraft. */
   readonly trustsNobody?: boolean;
-  /** Whether the spill file has room. Default: there is none. */
+  /** Whether the spill file has free space. Default: there is none. */
   readonly canSpill?: (bytes: number) => boolean;
 }
 

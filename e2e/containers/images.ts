@@ -86,6 +86,7 @@ export async function buildBase(): Promise<void> {
 /** Builds the Dockerfile as it is. */
 export async function buildWalrus(): Promise<void> {
   const cache = (await run('npm', ['config', 'get', 'cache'])).trim();
+  // The target is where npm keeps its cache inside the build container.
   const args = ['--pull-never', '--isolation=chroot', `--volume=${cache}:/root/.npm`];
   await run(
     'buildah',

@@ -44,7 +44,7 @@ interface Login {
 }
 
 interface Circumstances {
-  /** The authority of the cluster; '' without TLS. */
+  /** The CA of the cluster; '' without TLS. */
   readonly ca: string;
   /** Whether the cluster has the user. Without a Secret of the operator, it keeps its password. */
   readonly isThere: boolean;

@@ -213,7 +213,7 @@ export class UserKeeper {
   }
 }
 
-/** Whether the other users can go on. A team controls what its namespace answers. */
+/** Whether the other users can continue. A team controls what its namespace answers. */
 function isOwnProblem(user: WalrusUser, error: unknown): error is Error {
   if (isWalrusError(error)) return !isSilence(error);
   return isOfTeam(user) ? isKubeError(error) : isRefusal(error);

@@ -66,7 +66,7 @@ describe('readElf()', () => {
   });
 });
 
-// Only there is Node.js an ELF file, as in the image.
+// The image is made from an ELF build of Node.js, which only Linux has.
 const testOnLinux = process.platform === 'linux' ? test : test.skip;
 
 describe('on this machine', () => {

@@ -39,7 +39,7 @@ test.each([{ license: 'ISC' }, { repository: 'b.git' }])('no text is borrowed fo
   expect(() => declaredLicenses(folders)).toThrow('native@1 has no license file');
 });
 
-// Only there is Node.js an ELF file, as in the image.
+// The image is made from an ELF build of Node.js, which only Linux has.
 const testOnLinux = process.platform === 'linux' ? test : test.skip;
 
 testOnLinux('every package of the image has a license text', () => {

@@ -130,7 +130,7 @@ describe('the Dockerfile', () => {
   });
 });
 
-// Only there is Node.js an ELF file, as in the image.
+// The image is made from an ELF build of Node.js, which only Linux has.
 const testOnLinux = process.platform === 'linux' ? test : test.skip;
 
 describe('productionPackages()', () => {

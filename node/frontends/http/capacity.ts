@@ -48,7 +48,7 @@ export class Capacity {
       : budget.usedBytes > SCARCE_SHARE * budget.limitBytes;
   }
 
-  /** Leaves half of the spill file to the client port. @returns null if there is no room. */
+  /** Leaves half of the spill file to the client port. @returns null if it does not fit. */
   spill(sizeBytes: number): SpilledMessage | null {
     const file = this.#spillFile;
     return file.usedBytes + sizeBytes <= file.limitBytes / 2 ? file.allocate(sizeBytes) : null;

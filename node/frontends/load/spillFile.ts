@@ -59,7 +59,7 @@ export class SpillFile {
     return this.#findGap(sizeBytes) !== null;
   }
 
-  /** @returns null if there is no room. */
+  /** @returns null if it does not fit. */
   allocate(sizeBytes: number): SpilledMessage | null {
     const gap = this.#findGap(sizeBytes);
     if (gap === null) return null;

@@ -9,7 +9,7 @@ import org.apache.kafka.common.config.ConfigResource;
 
 /** Replaces the helpers of Kafka's harnesses that look into a server, and Streams' cluster. */
 class Harnesses {
-  @SuppressWarnings("unchecked")
+  @SuppressWarnings("unchecked") // Reflection erases generic types.
   static Object answer(String method, Object[] args) throws Exception {
     if (method.matches("format|stop|waitForReadyBrokers|waitUntilBrokerMetadataIsPropagated"
         + "|.*Threads|create(Offsets|TransactionState)Topic.*")) return null;

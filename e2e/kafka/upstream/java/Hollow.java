@@ -17,7 +17,7 @@ import org.objenesis.ObjenesisHelper;
  * Stands in for a broker, a controller or a part of one, and answers from the real cluster. A test
  * that calls anything else counts as not run. Only a replica has a partition.
  */
-@SuppressWarnings({"unchecked", "rawtypes"})
+@SuppressWarnings({"unchecked", "rawtypes"}) // Reflection erases generic types.
 public record Hollow(Object sharedServer, int id, TopicPartition partition) {
   static final int CONTROLLER = -1;
   /** Harnesses ask for the controller's port, where nothing listens. */

@@ -45,7 +45,7 @@ enum Renamer {
     return isHidden ? null : message;
   }
 
-  @SuppressWarnings("unchecked")
+  @SuppressWarnings("unchecked") // Reflection erases generic types.
   private Object convertAll(Collection<?> items, String kind) throws Exception {
     Object[] before = items.toArray();
     var kept = items instanceof List ? new ArrayList<>() : (Collection<Object>) items;
