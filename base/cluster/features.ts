@@ -96,6 +96,12 @@ export const FEATURES = {
   replicationTables: 7,
   /** The request AcceptLossWithGap. */
   chosenLossGap: 7,
+
+  // Release 0.8.0, snapshot 10
+  /** Groups are placed by a hash that spreads them evenly. */
+  spreadCoordinators: 8,
+  /** Nodes report the load of their partitions. */
+  loadReports: 8,
 } as const;
 
 export type Feature = keyof typeof FEATURES;
