@@ -239,6 +239,7 @@ function contextOf(
     traffic: new TrafficMeter(options.clock, () => parts.metadata.state.topics),
     budget: new Budget(options.limits.maxNodeInFlightBytes),
     turns: new WorkTurns(options.clock),
+    smallWriters: parts.health.smallWriters,
     freeDiskBytes: () => parts.space.spareBytes,
     noteBound: (name) => parts.bounds.note(name),
     onBug: (bug) => {

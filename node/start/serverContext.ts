@@ -9,6 +9,7 @@ import type { ProcessMemory } from '../config/memoryLimit.ts';
 import type { Metrics } from '../metrics/metrics.ts';
 import type { TrafficMeter } from '../metrics/trafficMeter.ts';
 import type { BoundName } from '../../protocol/admin/doctor/findings/bounds.ts';
+import type { SmallWriters } from '../peers/health/smallWriters.ts';
 import type { NodeParts } from './nodeParts.ts';
 
 export interface ServerLimits {
@@ -84,6 +85,7 @@ export interface FrontendContext extends ServerOptions {
   noteBound(name: BoundName): void;
   /** The disk space that records can spare. */
   freeDiskBytes(): number;
+  readonly smallWriters: SmallWriters;
   readonly budget: Budget;
   readonly turns: WorkTurns;
 }

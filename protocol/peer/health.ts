@@ -8,11 +8,22 @@ import { MESSAGE_KIND } from './envelope.ts';
 /** More than a jumbo frame. */
 const FULL_PROBE_BYTES = 9500;
 
-/** A probe travels with the records: its kind, whether the sender has a lease, and padding. */
-export function encodeProbe(hasLease: boolean, isFullSize: boolean): Uint8Array {
-  const probe = new Uint8Array(isFullSize ? FULL_PROBE_BYTES : 2);
-  probe.set([MESSAGE_KIND.PROBE, Number(hasLease)]);
+export interface ProbeFlags {
+  readonly hasLease: boolean;
+  readonly hasSmallWriters: boolean;
+}
+
+/** A probe travels with the records: its kind, a byte for each flag, and padding. */
+export function encodeProbe(flags: ProbeFlags, isFullSize: boolean): Uint8Array {
+  const head = [MESSAGE_KIND.PROBE, Number(flags.hasLease), Number(!flags.hasSmallWriters)];
+  const probe = new Uint8Array(isFullSize ? FULL_PROBE_BYTES : head.length);
+  probe.set(head);
   return probe;
+}
+
+/** Releases up to 0.7.0 omit this flag or pad it with zero, so their clients stay protected. */
+export function senderHasSmallWriters(probe: Uint8Array): boolean {
+  return probe[2] !== 1;
 }
 
 /** Whether the sender of a probe had a lease. */

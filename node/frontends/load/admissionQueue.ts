@@ -10,7 +10,7 @@ import { assert } from '../../../base/assert.ts';
 import { SMALL_BYTES_MAX } from '../../../base/scheduling/transferMemory.ts';
 import { PROMPT_MS_MAX } from '../../../base/scheduling/transferPace.ts';
 import type { Clock } from '../../../base/system/clock.ts';
-import type { Budget } from '../../start/serverContext.ts';
+import type { Budget, FrontendContext } from '../../start/serverContext.ts';
 import { WriteWindow } from './writeWindow.ts';
 
 /** How long the window stays reserved for a request that is arriving. The disks idle meanwhile. */
@@ -50,8 +50,11 @@ export class AdmissionQueue {
   readonly #clock: Clock;
   #isRetryPlanned = false;
 
-  constructor(budget: Budget, limitBytes: number, clock: Clock) {
-    this.window = new WriteWindow(limitBytes, clock);
+  constructor(
+    { budget, clock, smallWriters }: Pick<FrontendContext, 'budget' | 'clock' | 'smallWriters'>,
+    limitBytes: number,
+  ) {
+    this.window = new WriteWindow(limitBytes, clock, () => smallWriters.areInCluster);
     this.#budget = budget;
     this.#limitBytes = limitBytes;
     this.#clock = clock;

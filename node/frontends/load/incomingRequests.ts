@@ -123,7 +123,7 @@ export class IncomingRequests implements Sender, Transfer {
     if (!name.startsWith('Produce')) return;
     const { admission, context } = this.#node;
     this.#isBulkWriter ||= sizeBytes > SMALL_BYTES_MAX;
-    if (!this.#isBulkWriter) admission.window.noteSmallWriter();
+    if (!this.#isBulkWriter) context.smallWriters.noteWrite();
     admission.window.noteWrite(sizeBytes, tookMs, context.budget.inFlightBytes + sizeBytes);
   }
 
@@ -218,7 +218,7 @@ export class IncomingRequests implements Sender, Transfer {
         });
     };
     const spilled = new SpilledRequest(
-      assertDefined(message, 'The grant has found room'),
+      assertDefined(message, 'The grant has found space'),
       missingBytes,
       onWritten,
     );

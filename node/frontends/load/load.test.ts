@@ -163,6 +163,7 @@ test('the window shrinks while writes are slow, and grows back', async () => {
   const { node, memory } = await started(3);
   const client = node.kafka();
   const write = () => client.call(Produce, 9, produceOf(600 * KIB));
+  memory.context.smallWriters.noteWrite();
   await node.wait(write());
   expect(memory.admission.window.sizeBytes).toBeGreaterThan(MIB / 4);
   const peers = node.cluster.machines.slice(0, 2);
@@ -174,6 +175,19 @@ test('the window shrinks while writes are slow, and grows back', async () => {
   expect(memory.admission.window.sizeBytes).toBe(MIB / 16);
   for (let i = 0; i < 3; i += 1) await node.wait(write());
   expect(memory.admission.window.sizeBytes).toBeGreaterThan(MIB / 4);
+});
+
+test("every node learns of one node's small writer, and forgets it", async () => {
+  const { node } = await started(3);
+  const known = () =>
+    node.cluster.machines.map(({ parts }) => parts!.health.smallWriters.areInCluster);
+  await node.wait(node.kafka().call(Produce, 9, produceOf(100)));
+  await node.run(1000);
+  expect(known()).toEqual([true, true, true]);
+  await node.run(12_000);
+  await node.wait(node.kafka().call(Produce, 9, produceOf(600 * KIB)));
+  await node.run(1000);
+  expect(known()).toEqual([false, false, false]);
 });
 
 test('pipelined requests take turns, and are all answered', async () => {

@@ -23,7 +23,8 @@ const FEW_CONNECTIONS_MAX = 128;
 /** Of the limit, for work that is not the node's main job: descriptions, and logins. */
 const SIDE_SHARE = 1 / 4;
 
-export type MemoryContext = SpillContext & Pick<FrontendContext, 'budget' | 'turns' | 'noteBound'>;
+export type MemoryContext = SpillContext &
+  Pick<FrontendContext, 'budget' | 'turns' | 'noteBound' | 'smallWriters'>;
 
 /** A connection. */
 export interface TransferOwner {
@@ -88,7 +89,7 @@ export class NodeMemory {
       trustsNobody: true,
     });
     this.#pools = [this.responses, this.requests, this.unauthenticatedRequests];
-    this.admission = new AdmissionQueue(budget, limitBytes, clock);
+    this.admission = new AdmissionQueue(context, limitBytes);
     this.descriptions = new MemoryPool(sideBytes);
   }
 

@@ -3,6 +3,8 @@ import { MIB } from '../../../base/units.ts';
 import { WriteWindow } from './writeWindow.ts';
 
 const LIMIT_BYTES = 64 * MIB;
+const STOPPED_CLOCK = { monotonicMs: () => 0, wallMs: () => 0 };
+const onlyBulk = (): boolean => false;
 
 /** Returns when a write of 1 MiB ends, given when it begins. */
 type Path = (nowMs: number) => number;
@@ -21,11 +23,11 @@ function disk(syncMs: number): Path {
 }
 
 /** Nodes whose writers always fill the window, and share one path. */
-function greedyNodes(count: number) {
+function greedyNodes(count: number, hasSmallWriters = () => true) {
   let nowMs = 0;
   const clock = { monotonicMs: () => nowMs, wallMs: () => nowMs };
   const nodes = Array.from({ length: count }, () => ({
-    window: new WriteWindow(LIMIT_BYTES, clock),
+    window: new WriteWindow(LIMIT_BYTES, clock, hasSmallWriters),
     writes: [] as { startMs: number; endMs: number }[],
   }));
   function run(path: Path, seconds: number, beside?: (window: WriteWindow) => void) {
@@ -57,7 +59,7 @@ test.each([1, 3])('the queue of %i nodes stays short under lasting load', (count
 });
 
 test('slow syncs do not shrink the window', () => {
-  expect(greedyNodes(1)(disk(60), 30).mibPerSecond).toBeGreaterThan(240);
+  expect(greedyNodes(1, onlyBulk)(disk(60), 30).mibPerSecond).toBeGreaterThan(240);
 });
 
 test('a link to a distant peer is filled, and its queue is bounded', () => {
@@ -93,23 +95,32 @@ test('a slow start of the process is soon forgotten', () => {
 });
 
 test('late writes between timely ones do not shrink the window', () => {
-  const window = new WriteWindow(LIMIT_BYTES, { monotonicMs: () => 0, wallMs: () => 0 });
+  const window = new WriteWindow(LIMIT_BYTES, STOPPED_CLOCK, onlyBulk);
   for (let count = 0; count < 200; count += 1) window.noteWrite(MIB, count % 3 === 0 ? 200 : 1200);
   expect(window.sizeBytes).toBe(LIMIT_BYTES / 2);
 });
 
 test('the queue is shorter while a small writer waits behind it', () => {
-  const run = greedyNodes(1);
+  let hasSmallWriters = false;
+  const run = greedyNodes(1, () => hasSmallWriters);
   const path = link(50, 120);
-  const smallWriter = (window: WriteWindow): void => window.noteSmallWriter();
-  const { mibPerSecond, p90Ms } = run(path, 30, smallWriter);
+  expect(run(path, 30).p90Ms).toBeGreaterThan(600);
+  hasSmallWriters = true;
+  run(path, 3);
+  const { mibPerSecond, p90Ms } = run(path, 30);
   expect(mibPerSecond).toBeGreaterThan(45);
   expect(p90Ms).toBeLessThan(250);
-  expect(run(path, 30).p90Ms).toBeGreaterThan(300);
+});
+
+test('bulk writes alone still have a bounded queue at a slow disk', () => {
+  const run = greedyNodes(1, onlyBulk);
+  const path = link(8, 2);
+  run(path, 60);
+  expect(run(path, 30).p90Ms).toBeLessThan(2000); // the largest window would take 4 s
 });
 
 test('a window that is mostly unused does not grow', () => {
-  const window = new WriteWindow(LIMIT_BYTES, { monotonicMs: () => 0, wallMs: () => 0 });
+  const window = new WriteWindow(LIMIT_BYTES, STOPPED_CLOCK, onlyBulk);
   for (let count = 0; count < 200; count += 1) window.noteWrite(MIB, 5, MIB);
   expect(window.sizeBytes).toBe(4 * MIB);
 });

@@ -4,7 +4,7 @@
  *
  * A slow disk or a distant peer delays writes too, but needs a large window. As in TCP Vegas, the
  * lowest recent latency is the baseline, and only a delay beyond it counts as a queue. While no
- * client makes small writes, a longer queue hurts nobody, and keeps the disks busy.
+ * client of the cluster makes small writes, a longer queue hurts nobody, and keeps the disks busy.
  *
  * A queue that never empties would become part of the baseline. So, as in BBR, a short probe nearly
  * closes the window, and measures again. Nodes fill each other's queues, so they all probe at the
@@ -14,14 +14,10 @@ import { assert } from '../../../base/assert.ts';
 import type { Clock } from '../../../base/system/clock.ts';
 import { MIB } from '../../../base/units.ts';
 
-/** The delay that the window may add to a write. */
+/** The delay that the window may add to a small write. */
 const QUEUE_MS_MAX = 60;
-/** Even without a queue, a write waits for the sync in progress, and then for its own. */
-const BASELINES_PER_WRITE = 2;
-/** A write within this many baselines has met no queue. */
-const UNQUEUED_BASELINES = 1.5;
-/** A rollover delays one partition for up to this many. A queue delays all writes, and lasts. */
-const STALL_BASELINES = 10;
+/** The same if there are only bulk writes. It leaves them far from any timeout. */
+const BULK_QUEUE_MS_MAX = 1000;
 /** A window of very late writes halves it, and one of very early writes adds half. */
 const CHANGE_MAX = 1 / 2;
 /** Latency is averaged over a typical bulk request, so that a small rejected one is no baseline. */
@@ -39,6 +35,7 @@ type Time = Pick<Clock, 'monotonicMs' | 'wallMs'>;
 
 export class WriteWindow {
   readonly #clock: Time;
+  readonly #hasSmallWriters: () => boolean;
   readonly #sampleBytes: number;
   readonly #bytesMin: number;
   readonly #bytesMax: number;
@@ -47,16 +44,15 @@ export class WriteWindow {
   #sample = { bytes: 0, totalMs: 0 };
   /** The lowest sample since the last probe began. */
   #baselineMs = Infinity;
-  #lastUnqueuedMs = -Infinity;
-  #lastSmallWriteMs = -Infinity;
   #probeEndMs = -Infinity;
   #intervalMs = FIRST_INTERVAL_MS;
   #lastSampleWallMs: number | null = null;
 
   /** @param limitBytes - The node's memory for requests. Half is left to other requests. */
-  constructor(limitBytes: number, clock: Time) {
+  constructor(limitBytes: number, clock: Time, hasSmallWriters: () => boolean) {
     assert(limitBytes > 0, 'A node has memory for requests');
     this.#clock = clock;
+    this.#hasSmallWriters = hasSmallWriters;
     this.#bytesMax = limitBytes / 2;
     this.#bytesMin = Math.min(STAGE_COUNT * SAMPLE_BYTES_MAX, this.#bytesMax / 8);
     this.#sampleBytes = this.#bytesMin / STAGE_COUNT;
@@ -71,13 +67,8 @@ export class WriteWindow {
     return this.#clock.monotonicMs() < this.#probeEndMs;
   }
 
-  get #hasSmallWriters(): boolean {
-    return this.#clock.monotonicMs() - this.#lastSmallWriteMs < PROBE_INTERVAL_MS;
-  }
-
-  /** A client has written too little to wait for the window, but it waits behind what is in it. */
-  noteSmallWriter(): void {
-    this.#lastSmallWriteMs = this.#clock.monotonicMs();
+  get #queueMsMax(): number {
+    return this.#hasSmallWriters() ? QUEUE_MS_MAX : BULK_QUEUE_MS_MAX;
   }
 
   /**
@@ -91,12 +82,13 @@ export class WriteWindow {
     sample.totalMs += bytes * tookMs;
     if (sample.bytes < this.#sampleBytes) return;
     this.#sample = { bytes: 0, totalMs: 0 };
-    const latencyMs = this.#discountStall(sample.totalMs / sample.bytes);
+    const latencyMs = sample.totalMs / sample.bytes;
     this.#probeIfDue(latencyMs);
     this.#baselineMs = Math.min(this.#baselineMs, latencyMs);
     if (this.#isProbing) return;
     const growthMax = usedBytes < this.#sizeBytes / 2 ? 0 : CHANGE_MAX;
-    const change = clamp(1 - latencyMs / this.#targetMs, -CHANGE_MAX, growthMax);
+    const targetMs = this.#baselineMs + this.#queueMsMax;
+    const change = clamp(1 - latencyMs / targetMs, -CHANGE_MAX, growthMax);
     this.#sizeBytes = clamp(
       this.#sizeBytes + change * sample.bytes,
       this.#bytesMin,
@@ -104,26 +96,12 @@ export class WriteWindow {
     );
   }
 
-  get #targetMs(): number {
-    return (this.#hasSmallWriters ? 1 : BASELINES_PER_WRITE) * this.#baselineMs + QUEUE_MS_MAX;
-  }
-
-  /** A late write counts as just in time if a recent one has met no queue. */
-  #discountStall(latencyMs: number): number {
-    const nowMs = this.#clock.monotonicMs();
-    // The first sample, and those of a probe, say nothing about the open window.
-    if (this.#baselineMs === Infinity || this.#isProbing) return latencyMs;
-    if (latencyMs < UNQUEUED_BASELINES * this.#baselineMs) this.#lastUnqueuedMs = nowMs;
-    const isStall = nowMs - this.#lastUnqueuedMs < STALL_BASELINES * this.#baselineMs;
-    return isStall && !this.#hasSmallWriters ? Math.min(latencyMs, this.#targetMs) : latencyMs;
-  }
-
   #probeIfDue(latencyMs: number): void {
     const wallMs = this.#clock.wallMs();
     const isDue = (this.#lastSampleWallMs ?? wallMs) < wallMs - (wallMs % this.#intervalMs);
     this.#lastSampleWallMs = wallMs;
     // Such quick writes are timely with any baseline.
-    if (!isDue || latencyMs <= QUEUE_MS_MAX) return;
+    if (!isDue || latencyMs <= this.#queueMsMax) return;
     this.#intervalMs = Math.min(2 * this.#intervalMs, PROBE_INTERVAL_MS);
     this.#baselineMs = Infinity;
     this.#probeEndMs =

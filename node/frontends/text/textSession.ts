@@ -290,6 +290,7 @@ export class TextSession implements StreamHandlers, PutOwner {
       this.#fail(slot, puts);
       return true;
     }
+    this.#context.smallWriters.noteWrite();
     const start = this.#lastPut.recordStart;
     const length = frame.length - start;
     const problem = puts.whyNotTaken(length);

@@ -9,7 +9,12 @@ import { WalrusError, isWalrusError } from '../../../base/errors.ts';
 import type { PeerTransport } from '../../../base/system/network.ts';
 import { untilNextMultiple } from '../../../base/scheduling/timeGrid.ts';
 import type { NodeId } from '../../../base/units.ts';
-import { REPORT_HEALTH, encodeProbe, senderHasLease } from '../../../protocol/peer/health.ts';
+import {
+  REPORT_HEALTH,
+  encodeProbe,
+  senderHasLease,
+  senderHasSmallWriters,
+} from '../../../protocol/peer/health.ts';
 import type { DegradedNode, HealthEvidence } from '../../../protocol/peer/health.ts';
 import type { NodeTiming } from '../../config/timing.ts';
 import type { Metadata, NodeRecord } from '../../state/types.ts';
@@ -19,6 +24,7 @@ import type { AssessorOptions } from './assessor.ts';
 import { LinkWatch } from './linkWatch.ts';
 import { OwnDelays } from './ownDelays.ts';
 import { Probation } from './probation.ts';
+import { SmallWriters } from './smallWriters.ts';
 import { limitOfMost, stalledLinks } from './verdict.ts';
 import type { Link, Observations } from './verdict.ts';
 
@@ -57,6 +63,7 @@ export interface HealthOptions extends AssessorOptions {
 }
 
 export class Health {
+  readonly smallWriters = new SmallWriters();
   readonly #options: HealthOptions;
   readonly #delays = new OwnDelays();
   readonly #probation = new Probation((id) => this.#bootEpochOf(id));
@@ -143,6 +150,7 @@ export class Health {
 
   noteProbe(nodeId: number, probe: Uint8Array): void {
     this.#links.get(nodeId)?.noteProbe(senderHasLease(probe));
+    if (senderHasSmallWriters(probe)) this.smallWriters.notePeerReport();
   }
 
   start(): void {
@@ -165,6 +173,7 @@ export class Health {
     const syncAgeMs = Math.max(storage.syncAgeMs, raft.syncAgeMs);
     const peers = [...metadata.state.nodes.values()].filter((one) => one.nodeId !== self.nodeId);
     this.#sampleCount += 1;
+    this.smallWriters.advance(PERIOD.sampleMs);
     this.#forget(peers, nowMs);
     this.#delays.add({ nowMs, lateMs: nowMs - dueMs, cpuMs: cpuMs(), syncAgeMs });
     const links = peers.flatMap((peer) => this.#sampleLink(peer, nowMs));
@@ -265,7 +274,8 @@ export class Health {
 
   #sendProbes(peers: readonly NodeRecord[]): void {
     const { transport, session } = this.#options;
-    const probe = encodeProbe(session.isFresh, this.#sampleCount % SAMPLES_PER_FULL_PROBE === 0);
+    const flags = { hasLease: session.isFresh, hasSmallWriters: this.smallWriters.areOnThisNode };
+    const probe = encodeProbe(flags, this.#sampleCount % SAMPLES_PER_FULL_PROBE === 0);
     for (const { peerAddress } of peers) transport.send(peerAddress, [probe]);
   }
 

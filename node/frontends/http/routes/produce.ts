@@ -94,10 +94,11 @@ async function produce(
   topic: string,
   records: readonly Submitted[],
 ): Promise<Produced> {
-  const { budget, limits } = services.context;
+  const { budget, limits, smallWriters } = services.context;
   const writer = services.produce.writer(principal, topic);
   const found = await services.topics.view(principal, topic).find();
   if (budget.isExhausted) throw new WalrusError('OVERLOADED', OVERLOADED_MESSAGE);
+  smallWriters.noteWrite();
   const { length } = found.partitions;
   const unkeyed = options.random.uint32() % length;
   const byPartition = Map.groupBy(
