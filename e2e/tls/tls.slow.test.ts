@@ -23,8 +23,10 @@ const TOPIC = 'orders';
 const NODES_COUNT = 3;
 
 const cleanups: (() => Promise<void> | void)[] = [];
+const crashes: string[] = [];
 afterEach(async () => {
   for (const cleanup of cleanups.splice(0).reverse()) await cleanup();
+  expect(crashes.splice(0)).toEqual([]);
 }, TEST_MS_MAX);
 
 const authority = makeCertificate({ name: 'authority' });
@@ -62,7 +64,7 @@ async function startNodes(
       ports: { client, peer, http },
       dataDir: path.join(directory, `node-${index + 1}`),
       logDir: directory,
-      onUnexpectedEnd: () => undefined,
+      onUnexpectedEnd: (message) => void crashes.push(message),
     });
   });
   for (const [index, node] of nodes.entries()) {
