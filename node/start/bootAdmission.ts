@@ -17,7 +17,7 @@ import type { NodeId } from '../../base/units.ts';
 import { BOOT } from '../../protocol/peer/boot.ts';
 import type { BootMember, BootRequest, BootResponse } from '../../protocol/peer/boot.ts';
 import type { PeerRpc } from '../peers/types.ts';
-import { Admission } from '../raft/boot/admission.ts';
+import { ANSWER_LIFETIME_MS, Admission } from '../raft/boot/admission.ts';
 import { membersOf } from '../raft/configuration.ts';
 import type { RaftDriver } from '../raft/driver/raftDriver.ts';
 import { diskOfServer, nodeOfServer, serverId } from '../raft/types.ts';
@@ -26,8 +26,10 @@ import { isRemoval, isRemoved, removalOf } from '../state/handlers/removal.ts';
 import type { Metadata } from '../state/types.ts';
 import type { DiskIdentity } from '../storage/types.ts';
 
-/** How long a question waits for its answer before it is repeated. */
-const ASK_TIMEOUT_MS = 200;
+/** How long a request waits for its response before it is retried. */
+const REPEAT_MS = 200;
+/** A later response still counts: the member may be far away, or have a slow disk. */
+const ASK_TIMEOUT_MS = ANSWER_LIFETIME_MS;
 /** How often to check whom to ask: the log or an answer may have brought new members. */
 const PASS_INTERVAL_MS = 50;
 /**
@@ -60,8 +62,8 @@ export class BootAdmission {
   readonly #process: string;
   readonly #id: ServerId;
   readonly #admission: Admission;
-  /** Addresses that still have to answer a question. */
-  readonly #asked = new Set<string>();
+  /** The addresses with an open request, and when to retry it. */
+  readonly #asked = new Map<string, number>();
   /** When each address last answered. */
   readonly #answeredAtMs = new Map<string, number>();
   readonly #timers: { pass: Timer | null; patience: Timer | null } = { pass: null, patience: null };
@@ -124,15 +126,17 @@ export class BootAdmission {
       .flatMap(({ id, address }) => [raft.heardAddressOf(id) ?? address, address]);
     const soonerMs = clock.monotonicMs() - RENEWAL_MS;
     const isDue = (address: string): boolean =>
-      !this.#asked.has(address) && (this.#answeredAtMs.get(address) ?? soonerMs) <= soonerMs;
+      (this.#asked.get(address) ?? -Infinity) <= clock.monotonicMs() &&
+      (this.#answeredAtMs.get(address) ?? soonerMs) <= soonerMs;
     return new Set(
       [...members, ...join].filter((address) => address !== ownAddress && isDue(address)),
     );
   }
 
   async #ask(address: string): Promise<void> {
-    const { rpc, logger } = this.#options;
-    this.#asked.add(address);
+    const { clock, rpc, logger } = this.#options;
+    const repeatAtMs = clock.monotonicMs() + REPEAT_MS;
+    this.#asked.set(address, repeatAtMs);
     try {
       const answer = await rpc.call(address, BOOT, this.#request(), ASK_TIMEOUT_MS);
       this.#heardFrom(address, answer);
@@ -143,7 +147,7 @@ export class BootAdmission {
         code: error.code,
       });
     } finally {
-      this.#asked.delete(address);
+      if (this.#asked.get(address) === repeatAtMs) this.#asked.delete(address);
     }
   }
 
