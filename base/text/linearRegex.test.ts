@@ -48,6 +48,13 @@ test.each([
   expect([match, other].map(linearRegex(pattern))).toEqual([true, false]);
 });
 
+test.each(['\\p{Alpha}+', '\\p{Lower}+', '[\\u0061-\\u007a]+', '(?<n>x)|(?<n>ab)'])(
+  'linearRegex() still accepts %s, which RE2 does not',
+  (pattern) => {
+    expect(['ab', '12'].map(linearRegex(pattern))).toEqual([true, false]);
+  },
+);
+
 test('linearRegex() does not backtrack', () => {
   expect(linearRegex('(a+)+b')('a'.repeat(1000))).toBe(false);
 });
