@@ -237,9 +237,9 @@ export class TieredCluster extends ConfiguredCluster {
   }
 
   /** What a `read_committed` consumer gets, by default from the log start offset on. */
-  async read(topic: string, from?: number): Promise<Entry[]> {
+  async read(topic: string, from?: number, to?: number): Promise<Entry[]> {
     const entries: Entry[] = [];
-    const end = await this.offsetAt(topic, -1);
+    const end = to ?? (await this.offsetAt(topic, -1));
     const isAhead = (at: number): boolean =>
       countWithoutHoles(
         this.metadata,
