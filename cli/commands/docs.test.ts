@@ -53,7 +53,7 @@ test.each([
   ['backups', 'Similar pages: docs/backup.md'],
   ['../package.json', 'The manual has no page "../package.json"'],
   ['WalrusRecordsLost', 'docs/operations.md#walrusrecordslost'],
-  ['safety notices', 'docs/upgrading.md#safety-notices'],
+  ['finalizing and rollback', 'docs/upgrading.md#finalizing-and-rollback'],
   ['max-frame-bytes', 'docs/configuration.md#maxframebytes'],
   ['kubernetes#lost', 'a-lost-disk'],
 ])('%s is an error that says "%s"', async (name, message) => {
