@@ -252,7 +252,7 @@ export const COMMANDS: readonly CommandEntry[] = entriesOf({
       load: async () => (await import('./commands/clients.ts')).clusterClients,
     },
     'node list': {
-      summary: 'Lists the nodes with their disk usage and replica counts.',
+      summary: 'Lists the nodes with their disk usage, replica counts and load.',
       load: async () => (await import('./commands/nodes.ts')).nodeList,
     },
     'node decommission': {

@@ -24,6 +24,7 @@ export type {
 export type { ConnectedClient, ConnectedClients } from '../protocol/client/listClients.ts';
 export type { ClientLoad, TopClients } from '../protocol/client/topClients.ts';
 export type { TopicConsumer } from '../protocol/client/listConsumers.ts';
+export type { ClusterLoad } from '../protocol/client/describeLoad.ts';
 export type { NodeDescription } from '../protocol/client/describeNodes.ts';
 export type { SegmentDescription } from '../protocol/client/describeTopic.ts';
 export type { HeaderValues, OutgoingHeader, OutgoingRecord } from '../protocol/outgoingRecord.ts';

@@ -436,6 +436,7 @@ export class WalrusNode {
       health,
       timing,
       moves,
+      bounds,
     });
     serveReplicas(onceRegistered(rpc, storage), host, metadata);
     serveBoots({ rpc, identity, raft, metadata: () => metadata.state });

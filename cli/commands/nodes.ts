@@ -1,9 +1,11 @@
 /** `walrus node list`, `walrus node decommission` and `walrus node cancel-decommission`. */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { isWalrusError } from '../../base/errors.ts';
 import { sizeText } from '../../base/units.ts';
 import type { NodeDescription } from '../../client/index.ts';
 import type { CommandBody, CommandContext } from '../command.ts';
 import { argumentOf, isGiven } from '../command.ts';
+import { noteLoad } from '../output/loadTables.ts';
 import { EXIT } from '../output/output.ts';
 import { UsageError } from '../parsing/usageError.ts';
 import { counted } from '../parsing/values.ts';
@@ -13,8 +15,17 @@ const POLL_MS = 1000;
 export const nodeList: CommandBody = {
   args: [],
   flags: {},
+  notes: [
+    "Each node's load, the busiest partitions and the recent moves follow on stderr, or as `load` with `--json`. Load is an estimated share of one core (docs/balancing.md).",
+  ],
   async run(context) {
-    const found = await (await context.client()).admin.describeNodes();
+    const { admin } = await context.client();
+    const found = await admin.describeNodes();
+    const load = await admin.describeLoad().catch((error: unknown) => {
+      if (!isWalrusError(error)) throw error;
+      context.output.note(`the load is unknown: ${error.message}`);
+      return undefined;
+    });
     const rows = found.nodes.map((node) => [
       String(node.nodeId),
       node.clientAddress,
@@ -34,7 +45,8 @@ export const nodeList: CommandBody = {
     for (const node of found.nodes) {
       if (node.departure !== undefined) context.output.note(progressOf(node));
     }
-    context.output.table(found, [head, ...rows]);
+    context.output.table({ ...found, load }, [head, ...rows]);
+    if (load !== undefined) noteLoad(context.output, load);
     return undefined;
   },
 };

@@ -94,6 +94,7 @@ function factsIn(
   | 'policyConflicts'
   | 'blockedQueues'
   | 'stalledLinks'
+  | 'tooBusyPartitions'
   | 'unmatchedPrincipals'
   | 'principalAdvice'
   | 'isStatusFresh'
@@ -109,6 +110,7 @@ function factsIn(
     unmatchedPrincipals: status.unmatchedPrincipals,
     principalAdvice: status.principalAdvice,
     policyConflicts: status.policyConflicts,
+    tooBusyPartitions: status.tooBusyPartitions,
     stalledLinks: status.stalledLinks,
     blockedQueues: status.blockedQueues,
   };

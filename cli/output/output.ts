@@ -112,6 +112,18 @@ function cut(cell: string): string {
   return `${cell.slice(0, COLUMN_WIDTH_MAX - CUT.length)}${CUT}`;
 }
 
+function alignColumns(rows: readonly (readonly string[])[]): string[] {
+  const widths = (rows[0] ?? []).map((_, column) =>
+    Math.min(COLUMN_WIDTH_MAX, Math.max(...rows.map((row) => (row[column] ?? '').length))),
+  );
+  return rows.map((row) =>
+    row
+      .map((cell, column) => cell.padEnd(widths[column] ?? 0))
+      .join('  ')
+      .trimEnd(),
+  );
+}
+
 export class Output {
   readonly isJson: boolean;
   /** undefined in scripts, which `--json` implies. */
@@ -142,16 +154,12 @@ export class Output {
   /** Prints a result as a table. */
   table(value: unknown, rows: readonly (readonly string[])[]): void {
     const shown = this.#streams.isTerminal === true ? rows.map((row) => row.map(cut)) : rows;
-    const widths = (rows[0] ?? []).map((_, column) =>
-      Math.min(COLUMN_WIDTH_MAX, Math.max(...rows.map((row) => (row[column] ?? '').length))),
-    );
-    const lines = shown.map((row) =>
-      row
-        .map((cell, column) => cell.padEnd(widths[column] ?? 0))
-        .join('  ')
-        .trimEnd(),
-    );
-    this.result(value, lines);
+    this.result(value, alignColumns(shown));
+  }
+
+  /** Prints a table as a remark, after an empty line. Prints nothing without rows. */
+  noteTable(head: readonly string[], rows: readonly (readonly string[])[]): void {
+    if (rows.length > 0) this.note(['', ...alignColumns([head, ...rows])].join('\n'));
   }
 
   /** Prints a remark for people. */

@@ -3,6 +3,7 @@ import type { AccessRule } from '../../base/access/access.ts';
 import type { Offset } from '../../base/units.ts';
 import type { CreateTopicResponse } from '../../protocol/client/createTopic.ts';
 import type { DescribeClusterResponse } from '../../protocol/client/describeCluster.ts';
+import type { ClusterLoad } from '../../protocol/client/describeLoad.ts';
 import type { DescribeNodesResponse } from '../../protocol/client/describeNodes.ts';
 import type { Position } from '../../protocol/client/fetchPositions.ts';
 import type { ConnectedClients } from '../../protocol/client/listClients.ts';
@@ -399,6 +400,14 @@ export class Admin {
    */
   describeNodes(): Promise<DescribeNodesResponse> {
     return this.#cluster.describeNodes();
+  }
+
+  /**
+   * Returns each node's load, the busiest partitions and the recent moves.
+   * @throws {WalrusError} METADATA_UNAVAILABLE, FEATURE_UNAVAILABLE
+   */
+  describeLoad(): Promise<ClusterLoad> {
+    return this.#cluster.describeLoad();
   }
 
   /**

@@ -18,6 +18,7 @@ import {
 import { OFFSET_GAP } from '../../base/cluster/offsetGap.ts';
 import { APIS } from '../../protocol/client/apis.ts';
 import type { DescribeClusterResponse } from '../../protocol/client/describeCluster.ts';
+import type { ClusterLoad } from '../../protocol/client/describeLoad.ts';
 import type { DescribeNodesResponse } from '../../protocol/client/describeNodes.ts';
 import type { ConnectedClients } from '../../protocol/client/listClients.ts';
 import type { TopClients } from '../../protocol/client/topClients.ts';
@@ -69,6 +70,10 @@ export class ClusterAdmin {
 
   async describeNodes(): Promise<DescribeNodesResponse> {
     return await this.#requests.call(APIS.DescribeNodes, {});
+  }
+
+  describeLoad(): Promise<ClusterLoad> {
+    return this.#requests.callNew(APIS.DescribeLoad, {});
   }
 
   async listClients(search: string): Promise<ConnectedClients> {

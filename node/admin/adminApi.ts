@@ -81,6 +81,8 @@ import {
   votersRequestOf,
   zoneOf,
 } from './requests.ts';
+import type { ClusterLoad } from '../../protocol/client/describeLoad.ts';
+import { explainNoLoad } from '../services/admin/nodesAdmin.ts';
 
 /** How long the metadata leader may take: a barrier, and an answer from memory. */
 const ASK_TIMEOUT_MS = 2000;
@@ -299,6 +301,11 @@ export class AdminApi {
   /** @throws {WalrusError} reason NoLeader. */
   async nodes(): Promise<DescribeNodesResponse> {
     return await this.#askLeader(APIS.DescribeNodes, EMPTY, ASK_TIMEOUT_MS);
+  }
+
+  /** @throws {WalrusError} FEATURE_UNAVAILABLE; reason NoLeader. */
+  async load(): Promise<ClusterLoad> {
+    return await this.#askLeader(APIS.DescribeLoad, EMPTY, ASK_TIMEOUT_MS).catch(explainNoLoad);
   }
 
   /**

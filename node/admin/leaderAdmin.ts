@@ -45,9 +45,15 @@ export class LeaderAdmin {
       await this.#view();
       const count = await options.controller.census.countPromptly();
       const evacuation = options.controller.evacuator.progress;
+      const tooBusyPartitions = options.controller.balancer
+        .describe()
+        .partitions.flatMap(({ topic, partition, isTooBusy }) =>
+          isTooBusy ? { topic, partition } : [],
+        );
       const status = {
         ...clusterStatusOf(this.#viewAsLeader(), count),
         ...(evacuation.length > 0 && { evacuation }),
+        ...(tooBusyPartitions.length > 0 && { tooBusyPartitions }),
       };
       const tiering = options.tiering.status;
       return tiering === null ? status : { ...status, tiering };

@@ -63,6 +63,7 @@ export async function snapshotOf({
     peerQueueBytes: transport.queuedBytes(),
     inFlightBytes: server?.inFlightBytes ?? 0,
     eventLoop,
+    loadCores: parts.load.cores,
     cluster,
     groups: server?.groupLag.report ?? null,
   };
@@ -109,6 +110,7 @@ function clusterCounts(parts: NodeParts, count: ReplicaCount, nowMs: number): Cl
     domains: failureDomains === undefined ? null : domainCounts(failureDomains),
     oldestTransactionMs: oldestTransactionMs(parts, nowMs),
     movingCopies,
+    load: parts.controller.balancer.describe(),
     degradedNodes: nodes.filter(({ degraded }) => degraded !== undefined).length,
     stalledLinks: stalledLinks.length,
     leavingCopies: leaving.reduce((sum, { copies }) => sum + copies, 0),

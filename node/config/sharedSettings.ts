@@ -8,6 +8,7 @@ const WORDS = [
   'aclSemantics',
   'autoCreateTopics',
   'alwaysRotateLeaders',
+  'balancing',
   ...OVERRIDABLE.filter((name) => name !== 'tlsClientCaFile'),
 ] as const;
 const AMOUNTS = [

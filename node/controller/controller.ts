@@ -18,6 +18,8 @@ import type { NodeTiming } from '../config/timing.ts';
 import type { Metrics } from '../metrics/metrics.ts';
 import type { RaftNode } from '../raft/types.ts';
 import type { Command } from '../state/commands.ts';
+import { Balancer } from './balance/balancer.ts';
+import type { BalancerOptions } from './balance/balancer.ts';
 import { DiskRanks } from './liveness/diskRanks.ts';
 import { FactsPoll } from './liveness/factsPoll.ts';
 import { CapacityPoll } from './capacityPoll.ts';
@@ -65,6 +67,7 @@ export interface ControllerOptions {
   readonly buffers: BufferPool;
   readonly timing: Pick<NodeTiming, 'sessionTimeoutMs' | 'upgradeHoldMs'>;
   readonly moves: MoveSettings;
+  readonly bounds: BalancerOptions['bounds'];
 }
 
 export class Controller {
@@ -86,6 +89,7 @@ export class Controller {
   readonly #recoveries: RecoveryScheduler;
   readonly #passes: PassTimer;
   #census: Census;
+  #balancer: Balancer;
   #isChangingMembership = false;
 
   constructor(options: ControllerOptions) {
@@ -102,7 +106,8 @@ export class Controller {
       holdMs: options.timing.upgradeHoldMs,
     });
     this.#planner = new Planner(metadata, this, options.random);
-    this.roller = new Roller({ ...options, planner: this.#planner });
+    this.roller = new Roller(options);
+    this.#balancer = this.#newBalancer();
     this.#stuckLeader = new StuckLeader({ ...options, disks: this.disks }, PASS_INTERVAL_MS);
     this.topics = new TopicPlacement({
       wallMs: () => this.#wallMs(),
@@ -163,12 +168,30 @@ export class Controller {
     return this.#census;
   }
 
+  /** The same. */
+  get balancer(): Balancer {
+    return this.#balancer;
+  }
+
   get evacuator(): Evacuator {
     return this.mover.evacuator;
   }
 
   #newCensus(): Census {
     return new Census({ ...this.#options, sessions: this.sessions });
+  }
+
+  #newBalancer(): Balancer {
+    return new Balancer({
+      ...this.#options,
+      mode: this.#options.moves.balancing ?? 'load',
+      costFactor: this.#options.moves.costFactor ?? 1,
+      sessions: this.sessions,
+      facts: this.facts,
+      roller: this.roller,
+      kafkaPartitions: this.#planner.kafkaPartitions,
+      isSpreading: () => (this.mover.spread?.misplacedCount ?? 0) > 0,
+    });
   }
 
   #newMover(): Mover {
@@ -179,6 +202,7 @@ export class Controller {
       spaceOf: (id) => this.facts.of(id),
       roller: this.roller,
       settings: options.moves,
+      mayMoveHistory: (candidates) => this.#balancer.mayMoveHistory(candidates),
       propose: (command) => this.#proposeQuietly(command),
     });
   }
@@ -225,6 +249,7 @@ export class Controller {
     this.#recoveries.begin();
     this.#planner.begin();
     this.roller.begin();
+    this.#balancer = this.#newBalancer();
     this.mover.begin();
     this.facts.begin();
     this.disks.begin();
@@ -250,7 +275,11 @@ export class Controller {
     void this.#changeMembership();
     this.#planCopies();
     this.#factors.pass();
-    if (mayOptimize) this.mover.pass(this.#planner.candidates());
+    if (mayOptimize) {
+      const candidates = this.#planner.candidates();
+      this.#balancer.pass(candidates);
+      this.mover.pass(candidates);
+    }
     this.facts.pass(metadata);
     this.disks.pass(metadata);
     this.#census.pass();

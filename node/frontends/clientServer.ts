@@ -8,7 +8,7 @@ import { WorkTurns } from '../../base/scheduling/workTurns.ts';
 import type { ByteStream, StreamHandlers } from '../../base/system/network.ts';
 import type { ClientProtocol, TopicMetricsSource } from '../metrics/metrics.ts';
 import { EVENT_LOOP } from '../../protocol/peer/eventLoop.ts';
-import { EventLoopLoad } from '../metrics/eventLoopLoad.ts';
+import type { EventLoopLoad } from '../metrics/eventLoopLoad.ts';
 import { TrafficMeter } from '../metrics/trafficMeter.ts';
 import { keepFormsDeclared } from '../security/formDeclaration.ts';
 import { Principal } from '../security/principal.ts';
@@ -41,8 +41,6 @@ export interface ClientServerOptions extends ServerOptions {
 }
 
 export class ClientServer {
-  /** Only a real process adds samples. */
-  readonly load = new EventLoopLoad();
   readonly #context: ServerContext;
   readonly #backend: Backend;
   /** What a front end works with. */
@@ -165,6 +163,11 @@ export class ClientServer {
       counts[dialect === 'BINARY' ? 'binary' : dialect === 'KAFKA' ? 'kafka' : 'text'] += 1;
     }
     return counts;
+  }
+
+  /** Only a real process adds samples. */
+  get load(): EventLoopLoad {
+    return this.#context.parts.load.eventLoop;
   }
 
   get eventLoop(): EventLoopLoad['status'] {

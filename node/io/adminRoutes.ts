@@ -113,6 +113,10 @@ function addNodeRoutes(router: Router, api: AdminApi): void {
     answer(() => api.nodes()),
   );
   router.get(
+    '/load',
+    answer(() => api.load()),
+  );
+  router.get(
     '/nodes/:node/decommission',
     answer(({ params }) => api.leavingNode(String(params['node']))),
   );

@@ -9,6 +9,7 @@ import type { ClientProtocol, Metrics, Protocol } from '../metrics/metrics.ts';
 import { BatchedHistogram, batchedCounter } from './batchedMetrics.ts';
 import { RequestMetrics } from './requestMetrics.ts';
 import { SlowedUsers } from './slowedUsers.ts';
+import { MOVE_REASONS } from '../../base/cluster/balancing.ts';
 
 /**
  * From a tenth of a millisecond, the time of a good disk, to ten seconds, the range of timeouts.
@@ -75,6 +76,7 @@ export class PrometheusMetrics implements Metrics {
   readonly #requestSeconds: Record<ClientProtocol, Note>;
   readonly #requests: RequestMetrics;
   readonly #errors: Counter<'protocol' | 'code'>;
+  readonly #balanceMoves: Counter<'reason'>;
   readonly #rolls: Counter<'reason'>;
   readonly #expiredSegments: Counter<'reason'>;
   readonly #expiredBytes: Counter<'reason'>;
@@ -120,6 +122,7 @@ export class PrometheusMetrics implements Metrics {
     this.#requests = new RequestMetrics(registry);
     this.#errors = counter('walrus_errors_total', 'Failed requests by code', ['protocol', 'code']);
     this.#rolls = byReason('walrus_segment_rolls_total', 'Led segments closed, by reason');
+    this.#balanceMoves = byReason('walrus_balance_moves_total', 'Partitions moved, by reason');
     this.#expiredSegments = byReason(
       'walrus_retention_segments_total',
       'Segments deleted by retention, by reason, counted by the metadata leader',
@@ -164,6 +167,7 @@ export class PrometheusMetrics implements Metrics {
     for (const protocol of CLIENT_PROTOCOLS) {
       for (const code of REFUSAL_CODES) this.#errors.inc({ protocol, code }, 0);
     }
+    for (const reason of MOVE_REASONS) this.#balanceMoves.inc({ reason }, 0);
     for (const reason of ROLL_REASONS) this.#rolls.inc({ reason }, 0);
     for (const reason of RETENTION_REASONS) this.expired(reason, 0, 0);
     for (const direction of ['read', 'written'] as const) this.compacted(direction, 0);
@@ -205,6 +209,10 @@ export class PrometheusMetrics implements Metrics {
 
   failed(protocol: Protocol, code: ErrorCode): void {
     this.#errors.inc({ protocol, code });
+  }
+
+  balanced(reason: string): void {
+    this.#balanceMoves.inc({ reason });
   }
 
   rolled(reason: string): void {

@@ -8,6 +8,7 @@ import { registerGroupGauges } from './groupGauges.ts';
 import type { MetricsSnapshot, MetricsSource } from '../metrics/metrics.ts';
 import { TIERING_GAUGES, registerStoreCounters } from './tieringMetrics.ts';
 import { MIRROR_GAUGES } from './mirrorGauges.ts';
+import { LOAD_GAUGES } from './loadGauges.ts';
 
 const ROLES = ['Follower', 'PreCandidate', 'Candidate', 'Leader', 'Learner'] as const;
 
@@ -133,6 +134,7 @@ const GAUGES: readonly GaugeSpec[] = [
     read: ({ inFlightBytes }) => inFlightBytes,
   },
   ...CLUSTER_GAUGES,
+  ...LOAD_GAUGES,
   ...TIERING_GAUGES,
   ...MIRROR_GAUGES,
 ];

@@ -31,6 +31,13 @@ export class EventLoopLoad {
     if (this.#samples.length > WINDOW_SAMPLES + 1) this.#samples.shift();
   }
 
+  /** Between the last two samples. */
+  get recentUtilization(): number | null {
+    const [first, last] = this.#samples.slice(-2);
+    if (first === undefined || last === undefined) return null;
+    return Math.min(1, (last.busyMs - first.busyMs) / (last.nowMs - first.nowMs));
+  }
+
   /** null until the window is full. */
   get status(): EventLoopStatus | null {
     const [first, ...window] = this.#samples;

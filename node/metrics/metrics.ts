@@ -11,6 +11,8 @@ import type { TrafficReport } from '../../protocol/peer/traffic.ts';
 import type { TieringMetrics } from './tiering.ts';
 import type { MirrorTotals } from './mirrors.ts';
 import type { EventLoopStatus } from '../../protocol/admin/eventLoop.ts';
+import type { ClusterLoad } from '../../protocol/client/describeLoad.ts';
+import type { MoveReason } from '../../base/cluster/balancing.ts';
 
 /** The interface that a request came in through. */
 export type Protocol = ClientProtocol | 'peer' | 'http';
@@ -46,6 +48,8 @@ export interface Metrics {
   repaired(outcome: 'done' | 'failed'): void;
   /** Bytes of sealed copies were copied to this node, because they move here. */
   moved(bytes: number): void;
+  /** This node, as metadata leader, has moved a partition. */
+  balanced(reason: MoveReason): void;
   /** Compaction on this node has read segments, or replaced some with one of this size. */
   compacted(direction: 'read' | 'written', bytes: number): void;
   /** Bytes of sealed copies were verified in the background. */
@@ -73,6 +77,7 @@ export interface ClusterCounts {
   readonly disks: Readonly<Record<'full' | 'low' | 'slow', number>>;
   /** Copies that are on their way from one node to another. */
   readonly movingCopies: number;
+  readonly load?: ClusterLoad;
   readonly degradedNodes: number;
   readonly stalledLinks: number;
   /** What nodes that leave the cluster still have on their disks. */
@@ -165,6 +170,7 @@ export interface MetricsSnapshot {
   readonly compaction: CompactionBacklog;
   readonly connections: Readonly<Record<Protocol, number>>;
   readonly eventLoop?: EventLoopStatus | null;
+  readonly loadCores?: number | null;
   readonly peerQueueBytes: number;
   /** Bytes of requests and replies that clients have under way. */
   readonly inFlightBytes: number;
@@ -203,6 +209,7 @@ export const NO_METRICS: Metrics = {
   recovered: () => undefined,
   repaired: () => undefined,
   moved: () => undefined,
+  balanced: () => undefined,
   compacted: () => undefined,
   scrubbed: () => undefined,
   connectionRefused: () => undefined,

@@ -47,6 +47,11 @@ export class CopyRate {
     return Math.min(PIECE_BYTES_MAX, Math.max(QUIET_PIECE_BYTES_MIN, bytes));
   }
 
+  /** The caller has paused until now, which must not make the next piece larger. */
+  excludePause(): void {
+    this.#allowedMs = this.#clock.monotonicMs();
+  }
+
   /** Resolves when the next piece may follow. */
   async copied({ bytes, tookMs, areClientsWriting }: CopiedPiece): Promise<void> {
     const nowMs = this.#clock.monotonicMs();

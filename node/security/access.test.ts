@@ -85,6 +85,7 @@ const SAMPLES: { readonly [Name in ApiName]: Extract<AnyRequest, { name: Name }>
   DescribeSettings: { topic: 'orders' },
   DescribeGroup: { group: 'readers' },
   DecommissionNode: { nodeId: nodeId(9), isLeaving: true },
+  DescribeLoad: {},
   DescribeNodes: {},
   DescribeRemoteLogs: { topic: 'orders' },
   VerifyRemoteLog: { topic: 'orders', partition: 0, from: offset(0) },

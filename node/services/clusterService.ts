@@ -45,6 +45,7 @@ import type { PartitionSelection } from './partitionSelection.ts';
 import { Service } from './service.ts';
 import { healthOf } from './admin/health.ts';
 import type { HealthReport } from './admin/health.ts';
+import type { ClusterLoad } from '../../protocol/client/describeLoad.ts';
 
 const DESCRIBE = [onCluster('Describe')];
 const OPERATE = onCluster('Operate');
@@ -121,6 +122,15 @@ export class ClusterService extends Service {
   async nodes(principal: Principal): Promise<DescribeNodesResponse> {
     this.guard.authorize(principal, 'DescribeNodes', DESCRIBE);
     return this.backend.describe.nodes(await this.backend.nodes.describe(), principal.listener);
+  }
+
+  /** Names only the topics that the principal may describe. */
+  async load(principal: Principal): Promise<ClusterLoad> {
+    this.guard.authorize(principal, 'DescribeLoad', DESCRIBE);
+    const { partitions, moves, ...rest } = await this.backend.nodes.load();
+    const isVisible = ({ topic }: { readonly topic: string }): boolean =>
+      this.guard.permits(principal, onTopic('Describe', topic));
+    return { ...rest, partitions: partitions.filter(isVisible), moves: moves.filter(isVisible) };
   }
 
   async describeRemoteLogs(principal: Principal, topic: string): Promise<RemoteLogDescription[]> {

@@ -38,6 +38,7 @@ const SPECIAL: readonly ScenarioKind[] = [
   'disasters',
   'unwellHost',
   'crowd',
+  'shiftingLoad',
   'hastyUpgrade',
   'journaledWrites',
   'expiredReplicas',

@@ -207,6 +207,11 @@ export const FOCUSED_BY_KIND: Readonly<Partial<Record<ScenarioKind, Partial<RunP
     config: { ...LONG_SEGMENTS, maxSegmentEntries: 6 },
   },
   hastyUpgrade: { config: { ...LONG_SEGMENTS, metadataVoters: 3, maxSegmentEntries: 10 } },
+  shiftingLoad: {
+    nodeCount: 6,
+    config: { ...LONG_SEGMENTS, metadataVoters: 3, maxSegmentEntries: 300 },
+    moves: { costFactor: 50 },
+  },
   crowd: { config: { ...LONG_SEGMENTS, metadataVoters: 3, maxSegmentEntries: 100 } },
   disasters: { recordsPerProducer: 30, paceMs: 50 },
   unwellHost: { config: { ...LONG_SEGMENTS, metadataVoters: 3, maxSegmentEntries: 100 } },

@@ -6,9 +6,11 @@ import { runHastyUpgrade } from './hastyUpgrade.ts';
 import type { ScenarioKind } from './scenarios.ts';
 import { runUnwellHost } from './unwell/unwellHost.ts';
 import { runPlannedOperations } from './workloads/plannedOperations.ts';
+import { runShiftingLoad } from './workloads/shiftingLoad.ts';
 
 export const OWN_RUNS: Partial<Record<ScenarioKind, (world: BankWorld) => Promise<void>>> = {
   plannedOperations: runPlannedOperations,
+  shiftingLoad: runShiftingLoad,
   crowd: runCrowd,
   hastyUpgrade: runHastyUpgrade,
   unwellHost: runUnwellHost,

@@ -43,6 +43,7 @@ export const DISK_LOSSES: readonly FaultKind[] = ['loseDisk', 'rollBackDisk', 'r
 
 export interface RunPlan {
   readonly nodeCount: number;
+  readonly moves?: { readonly costFactor: number };
   readonly topicCount: number;
   readonly partitionsPerTopic: number;
   /** R=5/W=3 instead of the default. */

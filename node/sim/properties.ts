@@ -40,6 +40,8 @@ export const PROPERTIES = [
   'JobsFinish',
   'JobsRunOnce',
   'LeadersSettle',
+  'LoadSpread',
+  'BalancingCalm',
   'Honesty',
   'NoAbortedRead',
   'TransactionWhole',

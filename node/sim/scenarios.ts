@@ -231,6 +231,8 @@ export const SCENARIOS = {
   lastingOutage: () => null,
   /** Nothing fails. It is a run of its own (workloads/plannedOperations.ts). */
   plannedOperations: () => null,
+  /** The load changes. It is a run of its own (workloads/shiftingLoad.ts). */
+  shiftingLoad: () => null,
   /** One host has a lasting fault. It is a run of its own (unwell/unwellHost.ts). */
   unwellHost: () => null,
   /** Clients ask for more than a node's memory. It is a run of its own (crowd.ts). */

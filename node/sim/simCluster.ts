@@ -79,6 +79,7 @@ export interface SimClusterOptions {
   readonly nodeCount: number;
   /** That of another cluster, to run beside it on a separate network. */
   readonly scheduler?: Scheduler;
+  readonly moves?: Partial<MoveSettings>;
   readonly compaction?: CompactionSettings;
   /** Turns tiered storage on. */
   readonly store?: SimStore;
@@ -288,7 +289,7 @@ export class SimCluster {
       timing: machine.timing ?? this.options.timing ?? SIM_TIMING,
       ...(this.options.storage ?? SIM_STORAGE.usual),
       scrub: SIM_SCRUB,
-      moves: SIM_MOVES,
+      moves: { ...SIM_MOVES, ...this.options.moves },
       ...tieringOf(this.options, machine),
       compaction: this.options.compaction ?? SIM_COMPACTION,
       space: this.options.space ?? { lowBytes: 0, fullBytes: 0 },

@@ -88,7 +88,11 @@ export function nodeOptionsOf(settings: NodeSettings, addresses: NodeAddresses):
     directWrites: settings.directWrites,
     journal: journalWithin(settings.maxNodeInFlightBytes),
     scrub: { intervalMs: settings.scrubInterval, bytesPerSecond: settings.scrubBytesPerSecond },
-    moves: { bytesPerSecond: settings.moveBytesPerSecond, unevenBytesMin: UNEVEN_BYTES_MIN },
+    moves: {
+      bytesPerSecond: settings.moveBytesPerSecond,
+      unevenBytesMin: UNEVEN_BYTES_MIN,
+      balancing: settings.balancing,
+    },
     compaction: {
       intervalMs: settings.compactionInterval,
       bytesPerSecond: settings.compactionBytesPerSecond,

@@ -24,6 +24,7 @@ import type { Cleaner } from '../segments/compaction/cleaner.ts';
 import type { Deletion } from '../segments/deletion.ts';
 import type { Health } from '../peers/health/health.ts';
 import type { Drain } from '../segments/lead/drain.ts';
+import type { LoadMeter } from '../metrics/loadMeter.ts';
 
 /** The parts of a started node, for the code that serves clients. */
 export interface NodeParts extends TransactionParts {
@@ -43,6 +44,7 @@ export interface NodeParts extends TransactionParts {
   readonly session: Heartbeat;
   readonly segments: SegmentManager;
   readonly controller: Controller;
+  readonly load: LoadMeter;
   readonly repair: Repair;
   readonly scrub: Scrub;
   readonly deletion: Deletion;

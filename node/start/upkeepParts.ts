@@ -1,4 +1,4 @@
-/** Assembles the background work on sealed segments. */
+/** Assembles the background work on sealed segments, and the load meter that throttles it. */
 import { inTurns } from '../../base/scheduling/sliced.ts';
 import { REPLICA_REPORT } from '../../protocol/peer/replicaReport.ts';
 import { Cleaner } from '../segments/compaction/cleaner.ts';
@@ -11,8 +11,10 @@ import { Tiering } from '../segments/tiering/tiering.ts';
 import type { TieringOptions } from '../segments/tiering/tiering.ts';
 import type { WalrusNodeOptions } from './nodeOptions.ts';
 import type { NodeParts } from './nodeParts.ts';
+import { COLLECT_LOAD } from '../../protocol/peer/load.ts';
+import { LoadMeter } from '../metrics/loadMeter.ts';
 
-type Upkeep = Pick<NodeParts, 'repair' | 'scrub' | 'deletion' | 'cleaner' | 'tiering'>;
+type Upkeep = Pick<NodeParts, 'load' | 'repair' | 'scrub' | 'deletion' | 'cleaner' | 'tiering'>;
 
 type Needed = Omit<NodeParts, keyof Upkeep | 'admission' | 'quorum'> &
   Pick<CleanerOptions, 'clock' | 'random' | 'logger' | 'metrics' | 'buffers' | 'compactor'> &
@@ -23,9 +25,12 @@ export function upkeepParts(
   { moves, scrub, compaction }: WalrusNodeOptions,
 ): Upkeep {
   const shared = { ...parts, diskId: parts.self.diskId };
-  const repair = new Repair({ ...shared, moveBytesPerSecond: moves.bytesPerSecond });
+  const load = new LoadMeter(parts.clock);
+  parts.rpc.handle(COLLECT_LOAD, (request) => load.collect(request));
+  const repair = new Repair({ ...shared, load, moveBytesPerSecond: moves.bytesPerSecond });
   parts.rpc.handle(REPLICA_REPORT, () => inTurns(parts.clock, replicaReport({ ...parts, repair })));
   return {
+    load,
     repair,
     scrub: new Scrub({ ...shared, settings: scrub }),
     deletion: new Deletion(shared),

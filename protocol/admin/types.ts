@@ -223,6 +223,8 @@ export interface ClusterStatus {
   readonly blockedQueues?: readonly BlockedQueue[];
   /** Absent if all nodes agree. */
   readonly policyConflicts?: readonly PolicyConflict[];
+  /** Partitions that saturate their leader alone. Absent if none. */
+  readonly tooBusyPartitions?: readonly { readonly topic: string; readonly partition: number }[];
   /** Pairs of nodes whose link stalls, though neither is down or unwell. Absent if none. */
   readonly stalledLinks?: readonly (readonly [number, number])[];
   /** Up to twenty, such as `User:bob`, whose ACLs or quotas match nobody. Absent if none. */

@@ -16,6 +16,7 @@ import { deleteUser } from './deleteUser.ts';
 import { describeCluster } from './describeCluster.ts';
 import { describeGroup } from './describeGroup.ts';
 import { describeSettings } from './describeSettings.ts';
+import { describeLoad } from './describeLoad.ts';
 import { describeNodes } from './describeNodes.ts';
 import { describeTopic } from './describeTopic.ts';
 import { fetch } from './fetch.ts';
@@ -111,6 +112,7 @@ export const APIS = {
   ResolveFailed: queues.resolveFailed,
   ListClients: listClients,
   TopClients: topClients,
+  DescribeLoad: describeLoad,
   ListConsumers: listConsumers,
   CreateMirror: mirrors.createMirror,
   AppendMirrored: mirrors.appendMirrored,

@@ -10,7 +10,7 @@ export interface MetricSection {
 
 /** In the order of the page. */
 export const METRIC_SECTIONS: readonly MetricSection[] = [
-  { title: 'Cluster', names: /^walrus_(cluster_|limit_|transaction_|topics$)/ },
+  { title: 'Cluster', names: /^walrus_(cluster_|balance_|limit_|transaction_|topics$)/ },
   { title: 'Nodes and Raft', names: /^walrus_(node|event_loop|peer|raft)_/ },
   {
     title: 'Clients and requests',

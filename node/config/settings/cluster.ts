@@ -27,6 +27,13 @@ export const CLUSTER = {
       'Rejects requests to create or alter a topic with a lower replication factor. Existing topics, and those ' +
       "with the cluster's default factor, are not affected. Use the same value on all nodes.",
   }),
+  balancing: choice({
+    default: 'load',
+    values: ['load', 'count', 'off'],
+    description:
+      'Moves partitions between nodes by their load, only by their count, or not at all ' +
+      '(docs/balancing.md). Use the same value on all nodes.',
+  }),
   alwaysRotateLeaders: toggle({
     default: false,
     description:

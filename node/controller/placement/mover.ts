@@ -26,6 +26,7 @@ import type { Roller } from './roller.ts';
 import type { Sessions } from '../liveness/sessions.ts';
 import { Spreader } from './spreader.ts';
 import type { SpreadFindings } from './spreadSurvey.ts';
+import type { BalanceMode } from '../balance/balancer.ts';
 
 export const MOVE_INTERVAL_MS = 1000;
 /**
@@ -47,6 +48,10 @@ export interface MoveSettings {
   readonly bytesPerSecond: number;
   /** Smaller differences between disks are left alone. */
   readonly unevenBytesMin: number;
+  /** Default: by load. */
+  readonly balancing?: BalanceMode;
+  /** Multiplies the estimated cost of all work, so that a simulation needs little traffic. */
+  readonly costFactor?: number;
 }
 
 export interface MoverOptions {
@@ -58,6 +63,7 @@ export interface MoverOptions {
   readonly spaceOf: (id: NodeId) => Space | undefined;
   readonly roller: Pick<Roller, 'ask'>;
   readonly settings: MoveSettings;
+  readonly mayMoveHistory: (candidates: readonly Candidate[]) => boolean;
   /** A rejected step is planned again. */
   readonly propose: (command: Command) => void;
 }
@@ -224,6 +230,7 @@ export class Mover {
     }
     this.#settledSinceMs ??= nowMs;
     if (nowMs - this.#settledSinceMs < SETTLED_MS) return;
+    if (!this.#options.mayMoveHistory(candidates)) return;
     const part = this.#isEvening ? EVEN_PART : UNEVEN_PART;
     const { unevenBytesMin } = this.#options.settings;
     const limit = (fullerBytes: number): number => Math.max(unevenBytesMin, part * fullerBytes);

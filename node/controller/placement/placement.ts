@@ -32,8 +32,16 @@ export interface Placement {
   readonly ensemble: readonly ReplicaPlace[];
 }
 
+/** What balancing prefers. It only chooses among places that the placement rule finds equal. */
+export interface Advice {
+  /** Where a move is to go. */
+  readonly wanted?: { readonly leader: NodeId; readonly members: readonly NodeId[] } | undefined;
+  /** By how much nodes are too busy for the partition. */
+  readonly excess?: ReadonlyMap<NodeId, number>;
+}
+
 /** What a new segment inherits from its predecessor. */
-export interface Predecessor {
+export interface Predecessor extends Advice {
   readonly leader: NodeId;
   /** It leads again only if no other node can. */
   readonly isAvoided: boolean;
@@ -91,7 +99,7 @@ export function choosePlacement(
   replication: Replication,
   previous: Predecessor | null,
 ): Placement {
-  const chosen = bestEnsemble(all, replication, previous?.order);
+  const chosen = bestEnsemble(all, replication, previous ?? {});
   if (chosen === null) {
     const { ackQuorum } = replication;
     const { length } = all.filter(({ isHealthy }) => isHealthy);
@@ -112,24 +120,29 @@ export function choosePlacement(
   };
 }
 
-/**
- * The members of a segment that opens now; null if fewer than W of them would be healthy.
- * @param order - As in Predecessor.
- */
+/** The members of a segment that opens now; null if fewer than W of them would be healthy. */
 export function bestEnsemble(
   all: readonly Candidate[],
   { replicas, ackQuorum }: Replication,
-  order: readonly NodeId[] = [],
+  previous: Partial<Predecessor> = {},
 ): readonly Candidate[] | null {
+  const wanted = previous.wanted?.members ?? [];
+  const order = [...wanted, ...(previous.order ?? [])];
   const byLoad = withoutLeaving(withoutEvacuating(all, replicas), ackQuorum).toSorted(
     (a, b) =>
       a.copyCount - b.copyCount || a.ledCount - b.ledCount || a.place.nodeId - b.place.nodeId,
   );
   const first = advertisedAmong(byLoad, order);
-  const pool = first === undefined ? byLoad : neighboursFirst(byLoad, first, replicas);
+  const usual = first === undefined ? byLoad : neighboursFirst(byLoad, first, replicas);
+  const others = usual.slice(1).sort((a, b) => getExcess(a, previous) - getExcess(b, previous));
+  const pool = [...new Set([...usual.slice(0, 1), ...inOrder(usual, wanted), ...others])];
   const chosen = bestOf<Candidate>(pool, replicas, penalty);
   if (chosen.filter(({ isHealthy }) => isHealthy).length < ackQuorum) return null;
   return ordered(chosen, order);
+}
+
+function getExcess({ place }: Candidate, advice: Advice | null): number {
+  return advice?.excess?.get(place.nodeId) ?? 0;
 }
 
 /** The present advertised leader; without one, the best node that is preferred least often. */
@@ -169,9 +182,9 @@ export function candidatesAt(
 }
 
 /**
- * Of the members with the best disks, the advertised leader if Kafka clients write most. Else the
- * one that leads the fewest segments; on a tie, the next one in node order after the previous
- * leader, or the advertised leader of a new partition.
+ * Of the members with the best disks, the target of a move, or the advertised leader if Kafka
+ * clients write most. Else one that is not too busy and leads the fewest segments; on a tie, the
+ * next one in node order after the previous leader, or the advertised leader of a new partition.
  */
 function chooseLeader(chosen: readonly Candidate[], previous: Predecessor | null): Candidate {
   const able = chosen.filter((candidate) => candidate.isHealthy);
@@ -181,11 +194,14 @@ function chooseLeader(chosen: readonly Candidate[], previous: Predecessor | null
   const isAvoided = ({ place }: Candidate): boolean =>
     previous?.isAvoided === true && place.nodeId === leader;
   const advertised = previous?.isKafka === true ? able.find(isAvailable) : undefined;
+  const wanted = able.find(({ place }) => place.nodeId === previous?.wanted?.leader);
   const ranked = [...able].sort(
     (a, b) =>
       Number(a.isDraining) - Number(b.isDraining) ||
       a.diskRank - b.diskRank ||
+      Number(b === wanted) - Number(a === wanted) ||
       Number(b === advertised) - Number(a === advertised) ||
+      getExcess(a, previous) - getExcess(b, previous) ||
       Number(isAvoided(a)) - Number(isAvoided(b)) ||
       a.ledCount - b.ledCount ||
       (previous === null ? 0 : distance(a) - distance(b)),

@@ -16,7 +16,7 @@ import { KafkaPartitions } from './kafkaPartitions.ts';
 import { candidatesAt, predecessorOf, withSegment } from './placement.ts';
 import type { Candidate } from './placement.ts';
 import { PlannedLoad } from './plannedLoad.ts';
-import type { LeaderMove } from './preferredLeaders.ts';
+import type { Balancer } from '../balance/balancer.ts';
 import type { DiskRanks } from '../liveness/diskRanks.ts';
 import { nextCopies } from './replicationPlan.ts';
 import { Sweep } from '../sweep.ts';
@@ -26,6 +26,7 @@ import type { MetadataService } from '../../metadata/types.ts';
 /** What the controller knows about the nodes. */
 interface Known {
   readonly sessions: Sessions;
+  readonly balancer: Pick<Balancer, 'advise' | 'notePlan'>;
   readonly disks: Pick<DiskRanks, 'rankOf'>;
   readonly evacuator: { readonly nodeIds: readonly NodeId[] };
 }
@@ -42,8 +43,6 @@ export class Planner {
   readonly #plans = new PlannedLoad();
   /** The new partitions that are being proposed. */
   readonly #creations = new PlannedLoad();
-  /** The preferred leaders that the successors of these segments get. */
-  #heirs = new Map<SegmentId, NodeId>();
   readonly #underReplicated = new Sweep<SegmentId>();
 
   constructor(metadata: MetadataService, known: Known, random: Random) {
@@ -61,12 +60,6 @@ export class Planner {
   /** Forgets all plans, because this node has just begun to lead the metadata. */
   begin(): void {
     this.#plans.clear();
-    this.#heirs.clear();
-  }
-
-  /** Replaces the moves that take effect at the next rollovers. */
-  moveLeaders(moves: readonly LeaderMove[]): void {
-    this.#heirs = new Map(moves.map(({ segment, to }) => [segment.segmentId, to]));
   }
 
   /** The disks, including the planned load. */
@@ -87,9 +80,11 @@ export class Planner {
     this.#plans.delete(segment.segmentId);
     const replication = replicationOf(this.#metadata.state, segment);
     const kept = predecessorOf(segment, this.kafkaPartitions.has(segment));
-    const heir = this.#heirs.get(segment.segmentId);
-    const previous = heir === undefined ? kept : { ...kept, order: [heir, ...kept.order] };
-    const plan = planOpen(this.candidates(), { replication, previous }, this.#random);
+    const { balancer } = this.#known;
+    const candidates = this.candidates();
+    const previous = { ...kept, ...balancer.advise(segment, candidates) };
+    const plan = planOpen(candidates, { replication, previous }, this.#random);
+    balancer.notePlan(segment, plan);
     if (openSegment(this.#metadata.state, segment.segmentId) !== null)
       this.#plans.add(segment, plan);
     return plan;

@@ -1,7 +1,6 @@
 /**
  * Asks leaders to close their segments, so that the next ones get better places: a better ensemble
- * (W6), a leader that does not drain, or a node that leads less or is advertised less. Each leader
- * decides independently, and may be gone already.
+ * (W6), or a leader that does not drain. Each leader decides independently, and may be gone.
  */
 import type { Clock } from '../../../base/system/clock.ts';
 import type { Logger } from '../../../base/system/log.ts';
@@ -10,11 +9,8 @@ import { ROLL_SEGMENT } from '../../../protocol/peer/replicas.ts';
 import type { DamagedCopy } from '../../../protocol/peer/requests.ts';
 import { hasRoomForSegment, partitionCountOf } from '../../state/queries.ts';
 import type { SegmentRecord } from '../../state/types.ts';
-import { segmentToMove, segmentsWithDetour } from './balance.ts';
 import { segmentsToRoll } from '../liveness/failureDetector.ts';
 import type { Candidate } from './placement.ts';
-import type { Planner } from './planner.ts';
-import { LeaderBalancer } from './leaderBalancer.ts';
 import type { MetadataService } from '../../metadata/types.ts';
 import type { PeerRpc } from '../../peers/types.ts';
 
@@ -25,28 +21,18 @@ const ROLL_TIMEOUT_MS = 1000;
 const REQUESTED_COUNT_MAX = 256;
 /** A search may look at every open segment, so with many of them it is rarer than a pass. */
 const SEARCHED_PER_MS = 10;
-/**
- * How long the numbers of led segments must be uneven before one is moved: a node may be about to
- * leave again.
- */
-export const BALANCE_DELAY_MS = 5000;
-/** The pause between two rounds of moves. Each one delays producers for a moment. */
-export const BALANCE_INTERVAL_MS = 1000;
 
 export interface RollerOptions {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly rpc: PeerRpc;
   readonly metadata: MetadataService;
-  readonly planner: Pick<Planner, 'moveLeaders' | 'kafkaPartitions'>;
 }
 
 export class Roller {
   readonly #options: RollerOptions;
   readonly #requestedMs = new Map<SegmentId, number>();
-  readonly #leaders: LeaderBalancer;
-  #unevenSinceMs: number | null = null;
-  #movedMs = 0;
+  #isBusy = false;
   #nextSearchMs = 0;
   /** What the last search has left to ask for, the next one last. */
   #found: SegmentRecord[] = [];
@@ -54,18 +40,17 @@ export class Roller {
 
   constructor(options: RollerOptions) {
     this.#options = options;
-    this.#leaders = new LeaderBalancer(options);
+  }
+
+  /** Whether the last search has found segments that need better places. */
+  get isBusy(): boolean {
+    return this.#isBusy;
   }
 
   /** This node has just begun to lead the metadata. */
   begin(): void {
     this.#nextSearchMs = 0;
-    this.#restartDelays();
-  }
-
-  #restartDelays(): void {
-    this.#unevenSinceMs = null;
-    this.#leaders.reset();
+    this.#isBusy = false;
   }
 
   /** Checks once. */
@@ -92,29 +77,7 @@ export class Roller {
     // By turns, so that segments that never close do not keep the others waiting.
     const from = toRoll.findLastIndex(({ segmentId }) => segmentId <= this.#lastAskedId) + 1;
     this.#found = [...toRoll.slice(from), ...toRoll.slice(0, from)].reverse();
-    if (toRoll.length === 0) this.#balance(candidates, nowMs);
-    else this.#restartDelays();
-  }
-
-  #balance(candidates: readonly Candidate[], nowMs: number): void {
-    if (nowMs - this.#movedMs < BALANCE_INTERVAL_MS) return;
-    const moves = this.#leaders.next(candidates, nowMs);
-    // Those rollovers also choose the segment leaders that lead least.
-    const segments =
-      moves.length > 0 ? moves.map(({ segment }) => segment) : this.#misplaced(candidates, nowMs);
-    this.#unevenSinceMs = segments.length === 0 ? null : (this.#unevenSinceMs ?? nowMs);
-    const isSettled = nowMs - (this.#unevenSinceMs ?? nowMs) >= BALANCE_DELAY_MS;
-    this.#options.planner.moveLeaders(moves);
-    if (!isSettled && moves.length === 0) return;
-    this.#movedMs = nowMs;
-    for (const segment of segments) this.ask(segment);
-  }
-
-  #misplaced(candidates: readonly Candidate[], nowMs: number): SegmentRecord[] {
-    const metadata = this.#options.metadata.state;
-    const { kafkaPartitions: kafka } = this.#options.planner;
-    const detours = segmentsWithDetour(metadata, candidates, (each) => kafka.isBusy(each, nowMs));
-    return [...detours, segmentToMove(metadata, candidates, kafka)].filter((each) => each !== null);
+    this.#isBusy = toRoll.length > 0;
   }
 
   /** Asks the leader of a segment to close it, unless it was asked a moment ago. */

@@ -1,11 +1,10 @@
 /** Planned changes of a leader repeat no job of a Kafka worker (Q5). */
 import { expect, jest, test } from '@jest/globals';
 import { KAFKA_APIS } from '../../../protocol/kafka/messages/index.ts';
-import { LeaderBalancer } from '../../controller/placement/leaderBalancer.ts';
+import { MovePolicy } from '../../controller/balance/movePolicy.ts';
 import { QueueCluster } from '../../frontends/testing/queueCluster.ts';
 import { keyedBatch } from '../../segments/compaction/testing/keyedBatches.ts';
 import { RUNNING_JOBS_MS_MAX } from '../../state/lockHosts.ts';
-import { unsealedSegment } from '../../state/queries.ts';
 
 /** Begins to move a leader while a worker runs the first of two jobs. */
 async function moveUnderJob(cause: string) {
@@ -43,11 +42,11 @@ async function moveUnderJob(cause: string) {
   if (cause === 'return') drain.end();
   else if (cause === 'drain') drain.begin();
   else {
-    const move = {
-      segment: unsealedSegment(world.metadata, name, 0)!,
-      to: machines.at(running.leader - 1)!.nodeId,
-    };
-    jest.spyOn(LeaderBalancer.prototype, 'next').mockReturnValueOnce([move]);
+    const leader = machines.at(running.leader - 1)!.nodeId;
+    const layout = { leader, members: [leader] };
+    jest
+      .spyOn(MovePolicy.prototype, 'next')
+      .mockReturnValueOnce([{ key: `${name}/0`, layout, reason: 'Load', detail: '' }]);
   }
   return { world, take, running, first };
 }

@@ -46,6 +46,7 @@ const LARGE_RESPONSES: ReadonlySet<AnyRequest['name']> = new Set<AnyRequest['nam
   'DescribeTopic',
   'DescribeCluster',
   'DescribeNodes',
+  'DescribeLoad',
   'ListGroups',
   'ListClients',
   'TopClients',

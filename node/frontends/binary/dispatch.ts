@@ -147,6 +147,7 @@ const HANDLERS: Handlers = {
   DeleteQueue: ({ group }, { services, principal }) => services.queueAdmin.delete(principal, group),
 
   DescribeCluster: (_, { services, principal }) => services.cluster.view(principal).describe(),
+  DescribeLoad: (_, { services, principal }) => services.cluster.load(principal),
   DescribeNodes: (_, { services, principal }) => services.cluster.nodes(principal),
   DescribeRemoteLogs: async ({ topic }, { services, principal }) => ({
     partitions: await services.cluster.describeRemoteLogs(principal, topic),

@@ -79,6 +79,7 @@ const SAMPLES: readonly [string, Access[], object?][] = [
   ['GET /clients', [cluster('Describe')]],
   ['GET /clients/top', [cluster('Describe')]],
   ['GET /groups/g', [group('Describe')]],
+  ['GET /load', [cluster('Describe')]],
   ['GET /cluster', [cluster('Describe')]],
   ['DELETE /groups/g', [group('Delete')]],
   [

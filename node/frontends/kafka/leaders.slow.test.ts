@@ -5,7 +5,7 @@ import { SILENT } from '../../../base/system/log.ts';
 import { KAFKA_APIS } from '../../../protocol/kafka/messages/index.ts';
 import { ORDERED_APPEND } from '../../../protocol/peer/forwarding.ts';
 import { RecordBatchBuilder } from '../../../protocol/recordBatchBuilder.ts';
-import { LEADER_MOVE_DELAY_MS } from '../../controller/placement/leaderBalancer.ts';
+import { COUNT_DELAY_MS } from '../../controller/balance/movePolicy.ts';
 import { SimClients, clientAddressOf } from '../../sim/simClients.ts';
 import { SimCluster } from '../../sim/simCluster.ts';
 import type { Machine } from '../../sim/simCluster.ts';
@@ -15,7 +15,7 @@ import { leaveInOrder } from '../../start/orderlyStop.ts';
 import { unsealedSegment } from '../../state/queries.ts';
 
 const { CreateTopics, DeleteTopics, Metadata, Produce } = KAFKA_APIS;
-const REBALANCE_MS = LEADER_MOVE_DELAY_MS + 5000;
+const REBALANCE_MS = COUNT_DELAY_MS + 5000;
 
 let cluster: SimCluster;
 let clients: SimClients;

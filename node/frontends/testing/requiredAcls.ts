@@ -102,6 +102,7 @@ const REQUESTS: { readonly [Name in ApiName]: (request: RequestOf<Name>) => Need
   DeleteQueue: ({ group }) => [on('group', 'Delete', group)],
 
   DescribeCluster: () => DESCRIBE_CLUSTER,
+  DescribeLoad: () => DESCRIBE_CLUSTER,
   DescribeNodes: () => DESCRIBE_CLUSTER,
   DescribeRemoteLogs: ({ topic }) => [onTopic('Describe', topic)],
   VerifyRemoteLog: ({ topic }) => [...DESCRIBE_CLUSTER, onTopic('Describe', topic)],

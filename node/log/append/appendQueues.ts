@@ -66,6 +66,7 @@ export class AppendQueues {
       queue = new PartitionQueue(this.#services, name, topic.topicId);
       queues.set(name.partition, queue);
     }
+    context.parts.load.countWrite(name, append.batch.length);
     this.#protocols.count(name, append.batch.length, append.isKafka === true);
     this.#busy.add(queue);
     this.#tickSoon();

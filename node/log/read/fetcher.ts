@@ -92,7 +92,7 @@ export class Fetcher {
    */
   async fetch(request: FetchSpec, reservation: Reservation): Promise<FetchResponse> {
     const maxBytes = Math.min(request.maxBytes, reservation.wantedBytesMax);
-    const { clock, metrics, traffic } = this.#services.context;
+    const { clock, metrics, traffic, parts } = this.#services.context;
     const startMs = clock.monotonicMs();
     const stages = this.#stages(reservation, request.wakeUp);
     const limited = { ...request, maxBytes, maxWaitMs: Math.min(request.maxWaitMs, WAIT_MS_MAX) };
@@ -107,6 +107,7 @@ export class Fetcher {
       else if (result.batches.length > 0) {
         const count = countRecords(result.batches);
         traffic.fetched(topic, count, result.batches.length);
+        parts.load.countRead(partitionAt(request, index), result.batches.length);
         traffic.hotPartition.add(partitionAt(request, index), count, result.batches.length);
         bytes += result.batches.length;
         records += count;

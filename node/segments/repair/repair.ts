@@ -6,6 +6,7 @@
  */
 import type { BufferPool } from '../../../base/binary/bufferPool.ts';
 import { Backoff } from '../../../base/scheduling/backoff.ts';
+import { sleep } from '../../../base/system/clock.ts';
 import type { Clock } from '../../../base/system/clock.ts';
 import { WalrusError, isWalrusError } from '../../../base/errors.ts';
 import type { Logger } from '../../../base/system/log.ts';
@@ -46,6 +47,9 @@ const MOVE_COUNT_MAX = 1;
 const LOOKED_AT_COUNT_MAX = 10_000;
 /** Clients count as writing for this long after a commit. */
 const CLIENTS_MS = 1000;
+/** The part of their rate that moves keep while the nodes have no capacity to spare. */
+const THROTTLED_RATE_PART = 0.01;
+const THROTTLED_PAUSE_MS_MAX = 2000;
 /** The pause between two attempts for one segment. */
 const RETRY_BACKOFF = new Backoff({ minMs: 1000, maxMs: 16_000 });
 
@@ -60,6 +64,7 @@ export interface RepairOptions {
   readonly buffers: BufferPool;
   readonly remote: Pick<RemoteAccess, 'reader' | 'stores'>;
   readonly session: Pick<NodeSession, 'aliveNodeIds'>;
+  readonly load: { readonly throttlesHistory: boolean };
   /** For replicas that move here from another node. Replicas that are missing are made at once. */
   readonly moveBytesPerSecond: number;
 }
@@ -363,6 +368,11 @@ export class Repair {
     await (areClientsWriting ? synced : before);
     const tookMs = clock.monotonicMs() - startMs;
     await this.#moveRate.copied({ bytes, tookMs, areClientsWriting });
+    const { load, metadata, moveBytesPerSecond } = this.#options;
+    if (!load.throttlesHistory || metadata.state.underReplicated.size > 0) return;
+    const pauseMs = (1000 * bytes) / (THROTTLED_RATE_PART * moveBytesPerSecond);
+    await sleep(clock, Math.min(pauseMs, THROTTLED_PAUSE_MS_MAX));
+    this.#moveRate.excludePause();
   }
 
   #areClientsWriting(nowMs: number): boolean {
@@ -374,11 +384,19 @@ export class Repair {
     return nowMs - (this.#lastCommit?.atMs ?? 0) < CLIENTS_MS;
   }
 
-  /** Nodes that are down come last, because each costs a timeout. */
+  /** Nodes that are down come last, because each costs a timeout. Other zones cost money. */
   #sourcesOf(segment: SegmentRecord): CopySources {
-    const places = remainingMembers(this.#options.metadata.state, segment)
-      .filter(({ diskId }) => diskId !== this.#options.self.diskId)
-      .sort((a, b) => Number(this.#mayBeUp(b)) - Number(this.#mayBeUp(a)));
+    const { metadata, self } = this.#options;
+    const { nodes } = metadata.state;
+    const isNear = ({ nodeId }: ReplicaPlace): boolean =>
+      nodes.get(nodeId)?.zone === nodes.get(self.nodeId)?.zone;
+    const places = remainingMembers(metadata.state, segment)
+      .filter(({ diskId }) => diskId !== self.diskId)
+      .sort(
+        (a, b) =>
+          Number(this.#mayBeUp(b)) - Number(this.#mayBeUp(a)) ||
+          Number(isNear(b)) - Number(isNear(a)),
+      );
     return { places, end: sealedTail(segment).tail, nextPiece: () => this.#nextPiece(segment) };
   }
 

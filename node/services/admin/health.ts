@@ -78,6 +78,7 @@ export async function healthOf(context: HealthSources): Promise<HealthReport> {
     unmatchedPrincipals: status.unmatchedPrincipals,
     principalAdvice: status.principalAdvice,
     policyConflicts: status.policyConflicts,
+    tooBusyPartitions: status.tooBusyPartitions,
     stalledLinks: status.stalledLinks,
     blockedQueues: status.blockedQueues,
     upgrade,

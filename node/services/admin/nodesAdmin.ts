@@ -2,7 +2,7 @@
  * Requests about the set of nodes. Any node accepts them and passes them to the metadata leader;
  * elections in between are hidden.
  */
-import { WalrusError } from '../../../base/errors.ts';
+import { WalrusError, isWalrusError } from '../../../base/errors.ts';
 import { nodeId as asNodeId } from '../../../base/units.ts';
 import type { UpgradeStatus } from '../../../protocol/admin/types.ts';
 import { APIS } from '../../../protocol/client/apis.ts';
@@ -21,6 +21,8 @@ import { refusal } from '../../start/refusal.ts';
 import type { ServerContext } from '../../start/serverContext.ts';
 import { callLeader, isLeaderless } from './leaderRequests.ts';
 import type { LeaderCall } from './leaderRequests.ts';
+import type { ClusterLoad } from '../../../protocol/client/describeLoad.ts';
+import { checkLeads } from '../../controller/checkLeads.ts';
 
 const LEADER_TIMEOUT_MS = 6000;
 
@@ -31,6 +33,10 @@ export class NodesAdmin {
     this.#context = context;
     const { rpc } = context.parts;
     rpc.handle(APIS.DescribeNodes, () => this.#describe());
+    rpc.handle(APIS.DescribeLoad, () => {
+      checkLeads(context.parts.metadata);
+      return context.parts.controller.balancer.describe();
+    });
     rpc.handle(DESCRIBE_QUORUM, () => quorumOf(context.parts.raft.status()));
     rpc.handle(UPGRADE, ({ finish }) => this.#upgrade(finish));
     rpc.handle(APIS.DecommissionNode, async ({ nodeId, isLeaving }) => {
@@ -50,6 +56,11 @@ export class NodesAdmin {
   /** @throws {WalrusError} METADATA_UNAVAILABLE */
   async describe(): Promise<DescribeNodesResponse> {
     return await this.#callLeader({ api: APIS.DescribeNodes, request: EMPTY });
+  }
+
+  /** @throws {WalrusError} METADATA_UNAVAILABLE, FEATURE_UNAVAILABLE */
+  async load(): Promise<ClusterLoad> {
+    return await this.#callLeader({ api: APIS.DescribeLoad, request: EMPTY }).catch(explainNoLoad);
   }
 
   /** @throws {WalrusError} METADATA_UNAVAILABLE; UNKNOWN_COMMAND from a leader up to 0.2.0. */
@@ -94,6 +105,13 @@ export class NodesAdmin {
       isRetried: (error) => isLeaderless(error) || error.code === 'TIMED_OUT',
     });
   }
+}
+
+/** Rethrows a failure of DescribeLoad, which leaders up to release 0.7.0 do not know. */
+export function explainNoLoad(cause: unknown): never {
+  if (!isWalrusError(cause, 'UNKNOWN_COMMAND')) throw cause;
+  const message = 'Load is not measured until the metadata leader is upgraded';
+  throw new WalrusError('FEATURE_UNAVAILABLE', message, { cause });
 }
 
 /** @throws {WalrusError} NOT_LEADER */

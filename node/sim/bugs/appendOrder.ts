@@ -97,7 +97,7 @@ export const APPEND_ORDER_BUGS: readonly PlantedBug[] = [
     changes: [
       {
         file: 'node/controller/placement/placement.ts',
-        find: 'bestEnsemble(all, replication, previous?.order)',
+        find: 'bestEnsemble(all, replication, previous ?? {})',
         replace: 'bestEnsemble(all, replication)',
       },
     ],

@@ -7,7 +7,7 @@ import { SILENT } from '../../../base/system/log.ts';
 import { between, chance, pick } from '../../../base/system/random.ts';
 import { APIS } from '../../../protocol/client/apis.ts';
 import { KAFKA_APIS } from '../../../protocol/kafka/messages/index.ts';
-import { LEADER_MOVE_DELAY_MS } from '../../controller/placement/leaderBalancer.ts';
+import { COUNT_DELAY_MS } from '../../controller/balance/movePolicy.ts';
 import { shareLeaderOf } from '../../coordinators/shares/shareLeader.ts';
 import { allPartitions } from '../../segments/tiering/partitions.ts';
 import { leaveInOrder } from '../../start/orderlyStop.ts';
@@ -23,8 +23,8 @@ const JOB_MS_MAX = 1500;
 /** The default `shutdownTimeout`. */
 const SHUTDOWN_MS = 10_000;
 /** Leaders may move for this long after the last operation, and must then stay for a while. */
-const MOVING_MS_MAX = 3 * LEADER_MOVE_DELAY_MS;
-const STILL_MS = 2 * LEADER_MOVE_DELAY_MS;
+const MOVING_MS_MAX = 3 * COUNT_DELAY_MS;
+const STILL_MS = 2 * COUNT_DELAY_MS;
 const POLL_MS = 100;
 const SLOW_PACE_MS = 2000;
 
@@ -40,7 +40,7 @@ export async function runPlannedOperations(world: BankWorld): Promise<void> {
   const working = runJobs(actors, queue, () => isOver);
   const operations = shuffled(random, [createTopics, scaleOut, drain, evacuate, roll]);
   for (const operate of [...operations, ...shuffled(random, [deleteTopics, decommission])]) {
-    await cluster.run(chance(random, 0.05) ? LEADER_MOVE_DELAY_MS : between(random, 500, 3000));
+    await cluster.run(chance(random, 0.05) ? COUNT_DELAY_MS : between(random, 500, 3000));
     cluster.trace(null, `administrator: ${operate.name}`);
     await operate(actors);
   }

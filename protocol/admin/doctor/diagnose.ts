@@ -62,6 +62,7 @@ import { transactionsOld } from './findings/transactions.ts';
 import { eventLoopsSaturated } from './findings/eventLoop.ts';
 import { mirrorsTroubled } from './findings/mirrors.ts';
 import { linksStalled, nodesDegraded } from './findings/unwell.ts';
+import { partitionsTooBusy } from './findings/load.ts';
 
 /** Of equally severe findings, the first one is told first: fix it, and others may go with it. */
 const CHECKS: readonly Check[] = [
@@ -94,6 +95,7 @@ const CHECKS: readonly Check[] = [
   policiesDiffer,
   disksFull,
   disksSlow,
+  partitionsTooBusy,
   eventLoopsSaturated,
   domainsCritical,
   topicsUnreplicated,

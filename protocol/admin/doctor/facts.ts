@@ -110,6 +110,7 @@ export interface Facts {
   readonly unmatchedPrincipals?: ClusterStatus['unmatchedPrincipals'];
   readonly principalAdvice?: ClusterStatus['principalAdvice'];
   readonly policyConflicts?: ClusterStatus['policyConflicts'];
+  readonly tooBusyPartitions?: ClusterStatus['tooBusyPartitions'];
   readonly stalledLinks?: ClusterStatus['stalledLinks'];
   readonly blockedQueues?: ClusterStatus['blockedQueues'];
   readonly groups: readonly GroupFacts[] | null;

@@ -5,6 +5,7 @@ import type { TieringStatus } from '../../../../protocol/admin/tiering.ts';
 import type { MemberStatus } from '../../../../protocol/admin/types.ts';
 import { CLUSTER, TRAFFIC } from '../../../../protocol/http/cluster.ts';
 import type { Cluster } from '../../../../protocol/http/cluster.ts';
+import { LOAD } from '../../../../protocol/http/load.ts';
 import { orNull } from '../../../services/admin/health.ts';
 import type { HealthReport } from '../../../services/admin/health.ts';
 import type { Call } from '../call.ts';
@@ -24,6 +25,13 @@ export const CLUSTER_ROUTES = {
     summary: 'Describes health, nodes, disks and replica moves.',
     response: CLUSTER,
     handle: describeCluster,
+  }),
+  describeLoad: route({
+    method: 'GET',
+    path: '/load',
+    summary: "Returns each node's load, the busiest partitions and the recent moves.",
+    response: LOAD,
+    handle: ({ services, principal }) => services.cluster.load(principal),
   }),
   describeTraffic: route({
     method: 'GET',

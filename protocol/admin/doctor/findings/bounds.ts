@@ -42,6 +42,11 @@ const BOUNDS = {
     why: "The other nodes had no spare capacity, or the stalls moved on after the last degradation. The node's log names the unwell one. Give the nodes more CPU, or reduce the load",
     command: 'walrus cluster status',
   },
+  BalanceMoves: {
+    what: 'used up the budget of partition moves',
+    why: 'The load shifts faster than balancing may follow, so nodes stay uneven for longer. Spread the keys of the topics that keep moving',
+    command: 'walrus node list',
+  },
   RunningJobs: {
     what: 'handed over a partition before its jobs had finished',
     why: 'A planned move waits only for short jobs, so these were delivered again',

@@ -3,66 +3,11 @@
  */
 import { describe, expect, test } from '@jest/globals';
 import type { NodeId } from '../../../base/units.ts';
-import { TestCluster, createTopic, place, plan } from '../../state/testing/fixture.ts';
-import { segmentToMove } from './balance.ts';
-import type { Candidate } from './placement.ts';
-import { BALANCE_DELAY_MS, BALANCE_INTERVAL_MS } from './roller.ts';
+import { ROUND_INTERVAL_MS } from './balancer.ts';
+import { RETURN_DELAY_MS } from './movePolicy.ts';
 import { Scenario } from '../testing/scenario.ts';
 
 const PARTITION_COUNT = 9;
-
-function candidates(ledCounts: readonly number[]): Candidate[] {
-  return ledCounts.map((ledCount, index) => ({
-    place: place(index + 1),
-    bootEpoch: 1,
-    zone: '',
-    host: `host-${index}`,
-    isHealthy: true,
-    diskRank: 0,
-    isDraining: false,
-    isLeaving: false,
-    copyCount: 0,
-    ledCount,
-    preferredCount: 0,
-  }));
-}
-
-describe('segmentToMove()', () => {
-  const { state } = new TestCluster(3).ok(createTopic('t', plan(1, 1, 2, 3), plan(2, 1, 2, 3)));
-
-  test('names one of the node that leads most, once others lead fewer by more than rolls make', () => {
-    expect(segmentToMove(state, candidates([2, 0, 0]))).toBeNull();
-    expect(segmentToMove(state, candidates([3, 0, 0]))).toMatchObject({ segmentId: 1 });
-  });
-
-  test('gives nothing to a node that is not healthy, or about to leave', () => {
-    const [one, two, three] = candidates([5, 4, 0]) as [Candidate, Candidate, Candidate];
-    expect(segmentToMove(state, [one, two, { ...three, isHealthy: false }])).toBeNull();
-    expect(segmentToMove(state, [one, two, { ...three, isDraining: true }])).toBeNull();
-    expect(segmentToMove(state, [one, two, three])).not.toBeNull();
-  });
-
-  test('moves nothing while the next segment could not be opened', () => {
-    const five = candidates([5, 0, 0, 0, 0]).map((one, index) => ({
-      ...one,
-      isHealthy: index < 2,
-    }));
-    const replication = { replicas: 5, ackQuorum: 3 };
-    const wide = new TestCluster(5).ok({
-      ...createTopic('wide', plan(1, 1, 2, 3, 4, 5)),
-      replication,
-    });
-    expect(segmentToMove(wide.state, five)).toBeNull();
-  });
-
-  test('moves nothing that would land where no less is led', () => {
-    const far = candidates([5, 5, 5, 0]).map((one, index) => ({
-      ...one,
-      copyCount: index === 3 ? 100 : 0, // its disk is the last that is chosen
-    }));
-    expect(segmentToMove(state, far)).toBeNull();
-  });
-});
 
 /** How many segments that are open each of these nodes leads. */
 function ledBy(scenario: Scenario, nodeIds: readonly NodeId[]): number[] {
@@ -110,7 +55,7 @@ describe('leaderships', () => {
       scenario.cluster.start(machine);
       await scenario.cluster.runUntil(() => machine.isServing, 10_000);
     }
-    await scenario.cluster.run(BALANCE_DELAY_MS + PARTITION_COUNT * BALANCE_INTERVAL_MS);
+    await scenario.cluster.run(RETURN_DELAY_MS + PARTITION_COUNT * ROUND_INTERVAL_MS);
     const all = scenario.cluster.machines.map(({ nodeId }) => nodeId);
     const counts = ledBy(scenario, all);
     expect(counts.reduce((a, b) => a + b)).toBe(PARTITION_COUNT + 1);

@@ -1,0 +1,19 @@
+/** What counted work costs an event loop, by the node's role. ADR 0460 has the measurements. */
+import type { Work } from '../../protocol/peer/load.ts';
+
+export const ROLES = ['leader', 'follower', 'reader', 'forwarding'] as const;
+export type Role = (typeof ROLES)[number];
+
+const COSTS_US: Readonly<Record<Role, Record<'request' | 'batch' | 'kilobyte', number>>> = {
+  leader: { request: 400, batch: 15, kilobyte: 1.2 },
+  follower: { request: 200, batch: 6, kilobyte: 0.6 },
+  reader: { request: 300, batch: 10, kilobyte: 0.4 },
+  forwarding: { request: 200, batch: 10, kilobyte: 0.6 },
+};
+
+/** @param requestFactor - Below 1 where requests share their wake-ups, messages and syncs. */
+export function estimateCpuMs(work: Work, role: Role, requestFactor = 1): number {
+  const { request, batch, kilobyte } = COSTS_US[role];
+  const requestsUs = (requestFactor * request * work.milliRequests) / 1000;
+  return (requestsUs + batch * work.batches + (kilobyte * work.bytes) / 1000) / 1000;
+}

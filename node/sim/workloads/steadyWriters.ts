@@ -1,0 +1,76 @@
+/** Kafka producers that write to the partitions of one topic, each at a rate that can change. */
+import { assertDefined } from '../../../base/assert.ts';
+import { KAFKA_APIS } from '../../../protocol/kafka/messages/index.ts';
+import { RecordBatchBuilder } from '../../../protocol/recordBatchBuilder.ts';
+import { unsealedSegment } from '../../state/queries.ts';
+import type { SegmentRecord } from '../../state/types.ts';
+import type { Machine } from '../simCluster.ts';
+import type { SimKafkaClient } from '../simKafkaClient.ts';
+import { machineOf, metadataOf } from '../stage.ts';
+import type { Actors } from './actors.ts';
+
+const TOPIC = 'steady';
+const IDLE_MS = 500;
+
+export class SteadyWriters {
+  readonly partitions: readonly number[];
+  /** Requests per second. */
+  getRate: (partition: number) => number = () => 0;
+  /** Writes that failed, or did not get the next offset. */
+  readonly problems: string[] = [];
+  readonly #actors: Actors;
+
+  constructor(actors: Actors, partitionCount: number) {
+    this.#actors = actors;
+    this.partitions = Array.from({ length: partitionCount }, (_, at) => at);
+  }
+
+  async start(): Promise<void> {
+    const { cluster } = this.#actors.world;
+    await cluster.settled(this.#actors.createTopic(TOPIC, this.partitions.length));
+    await cluster.run(IDLE_MS);
+    for (const partition of this.partitions)
+      this.#write(partition).catch((error: unknown) => cluster.bugs.push(error));
+  }
+
+  getSegment(partition: number): SegmentRecord {
+    const metadata = metadataOf(this.#actors.world.cluster);
+    return assertDefined(metadata && unsealedSegment(metadata, TOPIC, partition), 'It exists');
+  }
+
+  /** The partitions of the node that leads most of these. */
+  findSharingLeader(among = this.partitions): number[] {
+    const groups = Map.groupBy(among, (each) => this.getSegment(each).leader.nodeId);
+    return [...groups.values()].reduce((a, b) => (b.length > a.length ? b : a));
+  }
+
+  async #write(index: number): Promise<void> {
+    const actors = this.#actors;
+    const clients = new Map<Machine | undefined, SimKafkaClient>();
+    for (let nextOffset = 0; ;) {
+      const rate = this.getRate(index);
+      await actors.idle(rate === 0 ? IDLE_MS : Math.round(1000 / rate));
+      if (rate === 0 || metadataOf(actors.world.cluster) === undefined) continue;
+      const machine = this.getSegment(index)
+        .ensemble.map(({ nodeId }) => machineOf(actors.world.cluster, nodeId))
+        .find((each) => each?.isServing === true);
+      const client = clients.get(machine) ?? actors.connect(machine);
+      clients.set(machine, client);
+      const offset = await this.#send(client, index);
+      if (offset !== nextOffset)
+        this.problems.push(`record ${nextOffset} of partition ${index} got offset ${offset}`);
+      if (offset < 0) clients.delete(machine);
+      else nextOffset = offset + 1;
+    }
+  }
+
+  /** @returns the offset, or -1. */
+  async #send(client: SimKafkaClient, index: number): Promise<number> {
+    const builder = new RecordBatchBuilder({ maxBytes: 1000 });
+    builder.appendValue(new Uint8Array(10), 0);
+    const topicData = [{ name: TOPIC, partitionData: [{ index, records: builder.finish() }] }];
+    const request = { acks: -1, timeoutMs: 30_000, topicData };
+    const response = await this.#actors.attempt(client.call(KAFKA_APIS.Produce, 10, request));
+    return response?.responses[0]?.partitionResponses[0]?.baseOffset ?? -1;
+  }
+}

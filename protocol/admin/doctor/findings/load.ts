@@ -1,0 +1,10 @@
+/** Load that balancing cannot spread. */
+import type { Check } from '../finding.ts';
+
+export const partitionsTooBusy: Check = ({ tooBusyPartitions = [] }) =>
+  tooBusyPartitions.map(({ topic, partition }) => ({
+    severity: 'warning',
+    what: `The partition ${topic}/${partition} is too busy for any node`,
+    why: 'It saturates its leader alone, so neither moves nor more nodes help. Add partitions, spread the keys, or send larger batches',
+    command: `walrus topic describe ${topic}`,
+  }));
