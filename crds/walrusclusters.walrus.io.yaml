@@ -989,6 +989,14 @@ spec:
                       description: "Rejects requests to create or alter a topic with a lower replication factor. Existing topics, and those
                         with the cluster's default factor, are not affected. Use the same value on all nodes. From 1 to
                         3. Default: 1."
+                    balancing:
+                      type: string
+                      maxLength: 253
+                      x-kubernetes-validations:
+                        - rule: self.matches(r'^[^$]*$')
+                          message: must be a text without $
+                      description: Moves partitions between nodes by their load, only by their count, or not at all (docs/balancing.md). Use
+                        the same value on all nodes.
                     alwaysRotateLeaders:
                       type: boolean
                       description: Rotates segment leaders also in partitions that Kafka clients write most. By default, the advertised leader

@@ -12,7 +12,7 @@ function numberWords<Word extends string>(words: readonly Word[]): Record<Word, 
 }
 
 const RESPONSE = struct({
-  state: choice('balancing state', numberWords(BALANCE_STATES)),
+  state: choice(numberWords(BALANCE_STATES), 'a balancing state'),
   /** Those that have reported. */
   nodes: list(
     struct({
@@ -46,7 +46,7 @@ const RESPONSE = struct({
       atMs: u64,
       topic: text,
       partition: u32,
-      reason: choice('move reason', numberWords(MOVE_REASONS)),
+      reason: choice(numberWords(MOVE_REASONS), 'a move reason'),
       /** The replicas before and after, the leader first. */
       from: list(NODE_ID),
       to: list(NODE_ID),

@@ -36,8 +36,8 @@ test('moves the neighbours of a dominant partition, and never the partition itse
 test('ignores repeated spikes of any height', () => {
   const model = new ModelCluster(6, 18);
   for (let round = 0; round < 10; round += 1) {
-    model.run(20_000, loadNode(model, 1, 100_000));
     model.run(40_000, new Array<number>(18).fill(100));
+    model.run(20_000, loadNode(model, 1, 100_000));
   }
   expect(model.moves).toEqual([]);
 });
