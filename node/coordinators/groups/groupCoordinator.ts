@@ -7,8 +7,6 @@
  * - A member learns of a generation or an assignment only once it is stored.
  * - A member is excluded only once this node has confirmed that it is still the coordinator.
  */
-import { crc32c } from '../../../base/binary/crc32c.ts';
-import { encodeUtf8 } from '../../../base/binary/bytes.ts';
 import type { Timer } from '../../../base/system/clock.ts';
 import { WalrusError, isWalrusError } from '../../../base/errors.ts';
 import { quoted } from '../../../base/text/quoting.ts';
@@ -26,6 +24,8 @@ import { groupTypeOf } from './groupType.ts';
 import { OffsetCommitter, reasonOf } from './offsetCommitter.ts';
 import type { ServerContext } from '../../start/serverContext.ts';
 import { CoordinatedGroup } from './coordinatedGroup.ts';
+import { createCoordinatorChooser } from './coordinatorChoice.ts';
+import { SurplusGroups } from './surplusGroups.ts';
 import type { GroupExpiry } from './groupExpiry.ts';
 import { checkGroupLevel, commitCommandOf } from './groupLevel.ts';
 import { heartbeat, joinGroup, leaveGroup, syncGroup } from './classic/operations.ts';
@@ -66,12 +66,14 @@ export class GroupCoordinator {
   /** Groups that this node is taking over or releasing. */
   readonly #changing = new Map<string, Promise<void>>();
   readonly #memory = { usedBytes: 0 };
+  readonly #surplus: SurplusGroups;
   #timer: Timer | null = null;
   #sweepTimer: Timer | null = null;
   #isStopped = false;
 
   constructor(context: ServerContext, expiry: GroupExpiry) {
     this.#context = context;
+    this.#surplus = new SurplusGroups(context);
     const { metadata } = context.parts;
     this.#committer = new OffsetCommitter(metadata, expiry, (commits) =>
       commitCommandOf(metadata.state, commits),
@@ -99,18 +101,15 @@ export class GroupCoordinator {
     const { self, session } = this.#context.parts;
     const { stayingNodeIds, aliveNodeIds } = session;
     const isLeaving = this.#isLeaving;
-    const eligible = [...(stayingNodeIds.size > 0 ? stayingNodeIds : aliveNodeIds)]
-      .filter((id) => !isLeaving || id !== self.nodeId)
-      .map((id) => ({ id, suffix: encodeUtf8(`/${id}`) }));
+    const eligible = [...(stayingNodeIds.size > 0 ? stayingNodeIds : aliveNodeIds)].filter(
+      (id) => !isLeaving || id !== self.nodeId,
+    );
+    const choose = createCoordinatorChooser(this.#metadata, eligible);
     return (name) => {
       const named = this.#metadata.coordinators.get(name)?.nodeId;
       // A node that has just started has not heard who is alive.
       if (eligible.length === 0) return named ?? self.nodeId;
-      if (named !== undefined && eligible.some(({ id }) => id === named)) return named;
-      // Rendezvous hashing: all nodes agree, and groups spread evenly.
-      const hash = crc32c(encodeUtf8(name));
-      const ranked = eligible.map(({ id, suffix }) => ({ id, rank: crc32c(suffix, hash) }));
-      return ranked.reduce((best, each) => (each.rank > best.rank ? each : best)).id;
+      return named !== undefined && eligible.includes(named) ? named : choose(name);
     };
   }
 
@@ -373,7 +372,7 @@ export class GroupCoordinator {
     });
   }
 
-  /** Hands all groups over if this node is draining or degraded, and releases empty ones. */
+  /** Releases empty and surplus groups, and all if this node is draining or degraded. */
   #pass(): void {
     const { clock } = this.#context;
     if (this.#isLeaving) this.#closeAll();
@@ -384,12 +383,14 @@ export class GroupCoordinator {
         this.#release(name).catch((error: unknown) => this.#reportIfBug(error));
       }
     }
+    for (const [name, successor] of this.#surplus.select(this.#groups))
+      this.#release(name, successor).catch((error: unknown) => this.#reportIfBug(error));
   }
 
-  /** A member that joins meanwhile rediscovers the coordinator. */
-  #release(name: string): Promise<void> {
+  /** Its members, and one that joins meanwhile, rediscover the coordinator. */
+  #release(name: string, successor: NodeId | null = null): Promise<void> {
     return this.#change(name, async () => {
-      await this.#setCoordinator(name, null);
+      await this.#setCoordinator(name, successor);
     });
   }
 

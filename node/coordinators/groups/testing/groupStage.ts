@@ -102,10 +102,13 @@ export class GroupStage {
     assert(this.nodeId !== old, 'Another node must coordinate the group');
   }
 
-  async join(member: Partial<Claim> = {}): Promise<Claim> {
+  async join(
+    member: Partial<Claim> = {},
+    { sessionTimeoutMs = SESSION_MS, protocol = 'range' } = {},
+  ): Promise<Claim> {
     const claim = { ...this.outsider, ...member };
-    const protocols = [{ name: 'range', metadata: SUBSCRIPTION }];
-    const request = { ...claim, sessionTimeoutMs: SESSION_MS, protocolType: 'consumer', protocols };
+    const protocols = [{ name: protocol, metadata: SUBSCRIPTION }];
+    const request = { ...claim, sessionTimeoutMs, protocolType: 'consumer', protocols };
     // Version 3 needs no second request for the member id.
     const joined = await this.send(JoinGroup, claim.groupInstanceId === null ? 3 : 9, request);
     assert(joined.errorCode === 0, `JoinGroup has failed with ${joined.errorCode}`);

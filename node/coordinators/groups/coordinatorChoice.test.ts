@@ -1,0 +1,93 @@
+import { expect, test } from '@jest/globals';
+import { nodeId } from '../../../base/units.ts';
+import { KAFKA_ERROR } from '../../../protocol/kafka/errors.ts';
+import { createCoordinatorChooser } from './coordinatorChoice.ts';
+import { STABLE_NODES_MS, TOLERATED_COUNT } from './surplusGroups.ts';
+import { type Claim, GroupStage } from './testing/groupStage.ts';
+
+const NAMES = Array.from({ length: 12_000 }, (_, at) => `service-${at}`);
+
+function chooseAll(featureLevel: number, length: number): number[] {
+  const nodeIds = Array.from({ length }, (_, at) => nodeId(at + 1));
+  return NAMES.map(createCoordinatorChooser({ featureLevel }, nodeIds));
+}
+
+test.each([3, 5, 6, 7, 12])('groups spread evenly over %d nodes', (count) => {
+  const counts = [...Map.groupBy(chooseAll(8, count), (id) => id).values()].map(
+    (each) => each.length,
+  );
+  expect(counts).toHaveLength(count);
+  expect(Math.max(...counts)).toBeLessThan((1.1 * NAMES.length) / count);
+});
+
+test('the choice at each feature level is frozen, so that releases agree', () => {
+  expect(chooseAll(7, 5).slice(0, 24).join('')).toBe('232354544554541313313232');
+  expect(chooseAll(8, 5).slice(0, 24).join('')).toBe('432514122442543134253553');
+});
+
+/** Starts groups of one member, each of which commits offset 1. */
+async function startGroups(stage: GroupStage, count: number, protocol?: string): Promise<Claim[]> {
+  const joins = [];
+  for (const groupId of NAMES.slice(0, count)) {
+    await turnTo(stage, { groupId });
+    joins.push(stage.join({}, { sessionTimeoutMs: 600_000, protocol }));
+  }
+  const members = await stage.wait(Promise.all(joins));
+  for (const member of members) {
+    await turnTo(stage, member);
+    await stage.sync([member]);
+    expect(await stage.commit(member, { committedOffset: 1 })).toBe(KAFKA_ERROR.NONE);
+  }
+  return members;
+}
+
+async function turnTo(stage: GroupStage, { groupId }: { groupId: string }): Promise<void> {
+  stage.groupId = groupId;
+  await stage.findCoordinator();
+}
+
+/** Checks that each group has kept its offset and its generation. @returns the coordinators. */
+async function checkGroups(stage: GroupStage, members: readonly Claim[]): Promise<number[]> {
+  const nodeIds = [];
+  for (const member of members) {
+    await turnTo(stage, member);
+    expect(await stage.committed()).toMatchObject({ committedOffset: 1 });
+    expect(await stage.commit(member, { committedOffset: 1 })).toBe(KAFKA_ERROR.NONE);
+    nodeIds.push(stage.nodeId);
+  }
+  return nodeIds;
+}
+
+test('groups with members keep their coordinator when the feature level rises', async () => {
+  const stage = new GroupStage();
+  await stage.start();
+  const setLevel = (featureLevel: number): void => {
+    for (const { parts } of stage.cluster.machines) {
+      parts!.controller.levels.next = () => null;
+      Object.assign(parts!.metadata.state, { featureLevel });
+    }
+  };
+  setLevel(7);
+  const members = await startGroups(stage, 12);
+  setLevel(8);
+  await stage.cluster.run(STABLE_NODES_MS + 10_000);
+  expect(await checkGroups(stage, members)).toEqual(chooseAll(7, 3).slice(0, 12));
+});
+
+test.each([
+  ['passes its surplus on without a rebalance', 'range', 10 + TOLERATED_COUNT],
+  ['keeps those of kafkajs', 'RoundRobinAssigner', 30],
+])('a node with all 30 groups %s', async (_, protocol, keptCount) => {
+  const stage = new GroupStage();
+  await stage.start();
+  const drains = stage.cluster.machines.slice(1).map(({ parts }) => parts!.drain);
+  for (const drain of drains) drain.begin();
+  await stage.cluster.run(2000);
+  const members = await startGroups(stage, 30, protocol);
+  for (const drain of drains) drain.end();
+  await stage.cluster.run(STABLE_NODES_MS / 2);
+  expect(new Set(await checkGroups(stage, members))).toEqual(new Set([1]));
+  await stage.cluster.run(STABLE_NODES_MS);
+  expect((await checkGroups(stage, members)).filter((id) => id === 1)).toHaveLength(keptCount);
+  expect(stage.cluster.bugs).toEqual([]);
+});
