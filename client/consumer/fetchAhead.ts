@@ -251,8 +251,8 @@ export class FetchAhead {
   }
 
   #fetch(route: string, partitions: readonly ReadPartition[]): void {
-    // Who reads all partitions wants to hear of new ones.
-    if (this.#options.partitions === undefined) this.#follow(route, partitions);
+    // Nodes forward fetches, so only the metadata tells of new leaders, and of new partitions.
+    this.#follow(route, partitions);
     this.#pending.begin(route, partitions);
     this.#unlessDeposed(route, partitions, this.#pipeline.ask(route, partitions))
       .then(
