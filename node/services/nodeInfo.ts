@@ -2,7 +2,9 @@
 import { isWalrusError } from '../../base/errors.ts';
 import type { NodeId } from '../../base/units.ts';
 import type { ScramMath } from '../../protocol/scram.ts';
+import type { ProducerConnection } from '../log/append/handovers.ts';
 import { raisedFrameLimit } from '../log/append/recordLimit.ts';
+import type { LeaderMoves } from '../log/leaderMoves.ts';
 import type { IdlePartitions } from '../log/read/idlePartitions.ts';
 import type { PartitionName } from '../log/router.ts';
 import { defaultReplication } from '../state/queries.ts';
@@ -36,6 +38,11 @@ export class NodeInfo {
 
   get metadata(): PublicMetadata {
     return this.#backend.router.metadata;
+  }
+
+  /** For responses only after the partition has been authorized. */
+  get moves(): LeaderMoves {
+    return this.#backend.handovers.moves;
   }
 
   /** Empty if none is configured. */
@@ -80,6 +87,11 @@ export class NodeInfo {
   /** Whether this node may send a partition's consumers to another. Not for responses. */
   mayRedirect(name: PartitionName): boolean {
     return this.#backend.fetcher.zones.mayRedirect(name);
+  }
+
+  /** Whether none of a connection's batches is held back, so that it can change leaders (O7). */
+  isCaughtUp(connection: ProducerConnection): boolean {
+    return this.#backend.handovers.isCaughtUp(connection);
   }
 
   /** Whether a producer's open transaction is known to have these partitions. Not for responses. */

@@ -10,7 +10,7 @@ import { between, chance, pick } from '../../base/system/random.ts';
 import type { Random } from '../../base/system/random.ts';
 import { KAFKA_APIS } from '../../protocol/kafka/messages/index.ts';
 import { RecordBatchBuilder } from '../../protocol/recordBatchBuilder.ts';
-import { DISAGREEMENT_MS_MAX } from '../log/append/handovers.ts';
+import { DISAGREEMENT_MS_MAX } from '../log/append/leaderHistory.ts';
 import { PIPELINED_TIMEOUT_MS } from './checkers/appendOrder.ts';
 import type { NamedLeader, PipelinedBatch } from './checkers/appendOrder.ts';
 import { clientAddressOf } from './simClients.ts';
@@ -33,6 +33,8 @@ export interface PipeliningProducerOptions {
   readonly idleMs: number;
   readonly acks: PipelinedBatch['acks'];
   readonly batchCount: number;
+  /** With the name of a library, it does not refresh its metadata, and relies on redirects (O9). */
+  readonly software?: string;
 }
 
 export class PipeliningProducer {
@@ -58,10 +60,10 @@ export class PipeliningProducer {
 
   /** Sends bursts of batches until all are sent. */
   start(): void {
-    const { cluster, random, batchCount, idleMs } = this.#options;
+    const { cluster, random, batchCount, idleMs, software } = this.#options;
     if (this.sent.length === batchCount) return;
     const isIdle = cluster.scheduler.nowMs < (this.named[0]?.atMs ?? Infinity) + idleMs;
-    const isDue = !isIdle && chance(random, REFRESH_PROBABILITY);
+    const isDue = !isIdle && software === undefined && chance(random, REFRESH_PROBABILITY);
     if (this.#leader === undefined || isDue) this.#await(this.#refresh());
     for (let left = between(random, 1, BURST_COUNT_MAX); left > 0 && !isIdle; left -= 1)
       this.#send();
@@ -73,6 +75,9 @@ export class PipeliningProducer {
     if (known?.isClosed === false) return known;
     const connection = new SimKafkaClient(this.#options.clients.streams, clientAddressOf(machine));
     this.#connections.set(machine, connection);
+    const { software: clientSoftwareName } = this.#options;
+    if (clientSoftwareName !== undefined)
+      this.#await(connection.call(KAFKA_APIS.ApiVersions, 3, { clientSoftwareName }));
     return connection;
   }
 
@@ -90,7 +95,8 @@ export class PipeliningProducer {
     const { nowMs } = this.#options.cluster.scheduler;
     const isBusy = this.#leader !== undefined;
     this.#send();
-    if (nowMs - (this.#leftMs.get(leader) ?? -Infinity) < DISAGREEMENT_MS_MAX) this.#stint += 1;
+    const isBack = nowMs - (this.#leftMs.get(leader) ?? -Infinity) < DISAGREEMENT_MS_MAX;
+    if (isBack && this.#options.software === undefined) this.#stint += 1;
     this.#leftMs.set(this.#leader, nowMs);
     this.#leader = leader;
     if (isBusy) this.#send();
@@ -123,11 +129,13 @@ export class PipeliningProducer {
         'A batch has a response',
       );
       batch.response = { ...partition, afterMs: cluster.scheduler.nowMs - sentMs };
+      const announced = machineOf(cluster, partition.currentLeader.leaderId);
+      if (announced !== undefined) this.#follow(announced);
     });
     this.#await(answered);
   }
 
-  #await(request: Promise<void>): void {
+  #await(request: Promise<unknown>): void {
     this.#pendingCount += 1;
     void request
       .catch((error: unknown) => {

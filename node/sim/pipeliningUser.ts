@@ -1,5 +1,6 @@
-/** Two pipelining producers on a topic of their own, and the check of its log. */
+/** Pipelining producers on a topic of their own, and the check of its log. */
 import { SeededRandom, between, pick } from '../../base/system/random.ts';
+import { DISAGREEMENT_MS_MAX } from '../log/append/leaderHistory.ts';
 import { unsealedSegment } from '../state/queries.ts';
 import {
   checkAppendOrder,
@@ -12,6 +13,7 @@ import { History, Violation } from './history.ts';
 import { PipeliningProducer } from './pipeliningProducer.ts';
 import type { RunPlan } from './plan.ts';
 import { readAll } from './reader.ts';
+import { RedirectedProducer } from './redirectedProducer.ts';
 import { ServerPorts } from './serverPort.ts';
 import type { SimClients } from './simClients.ts';
 import type { SimCluster } from './simCluster.ts';
@@ -20,6 +22,8 @@ import { machineOf, metadataOf } from './stage.ts';
 const PARTITION = { topic: 'pipelined', partition: 0, log: 'pipelined-0' };
 /** The second producer knows its leader for up to this long before it sends. */
 const IDLE_MS_MAX = 3000;
+
+type Producer = PipeliningProducer | RedirectedProducer;
 
 export interface PipeliningUserOptions {
   readonly cluster: SimCluster;
@@ -32,7 +36,8 @@ export interface PipeliningUserOptions {
 export class PipeliningUser {
   readonly #options: PipeliningUserOptions;
   readonly #random: SeededRandom;
-  readonly #producers: readonly PipeliningProducer[];
+  readonly #refreshing: readonly PipeliningProducer[];
+  readonly #redirected: Producer[] = [];
   /** No node has drained before this time. */
   #undrainedMs = 0;
 
@@ -43,10 +48,21 @@ export class PipeliningUser {
     const batchCount = Math.ceil(options.plan.pipelinedCount / 2);
     this.#options = options;
     this.#random = random;
-    this.#producers = [
+    this.#refreshing = [
       { name: 'a', idleMs: 0 },
       { name: 'b', idleMs: between(random, 0, IDLE_MS_MAX) },
     ].map((own) => new PipeliningProducer({ ...common, ...own, batchCount }));
+    if (!options.plan.scenarios.includes('plannedHandover')) return;
+    const redirected = { ...common, idleMs: 0, batchCount };
+    this.#redirected.push(
+      new PipeliningProducer({ ...redirected, name: 'c', software: 'librdkafka' }),
+      new PipeliningProducer({ ...redirected, name: 'd', software: 'apache-kafka-java' }),
+      new RedirectedProducer({ ...common, name: 'e', batchCount: Math.ceil(batchCount / 4) }),
+    );
+  }
+
+  get #producers(): Producer[] {
+    return [...this.#refreshing, ...this.#redirected];
   }
 
   get isDone(): boolean {
@@ -56,7 +72,10 @@ export class PipeliningUser {
   start(): void {
     if (this.isDone) return;
     this.#options.createTopic(PARTITION.topic);
-    for (const producer of this.#producers) producer.start();
+    for (const producer of this.#refreshing) producer.start();
+    // They keep their first leader, so they wait until the new nodes have heard of each other.
+    for (const producer of this.#redirected)
+      this.#options.cluster.scheduler.schedule(DISAGREEMENT_MS_MAX, () => producer.start());
     this.#watchDrains();
   }
 

@@ -8,6 +8,8 @@ import type { Principal } from '../../security/principal.ts';
 import type { Services } from '../../services/services.ts';
 import type { FetchSessionSlot } from './fetchSessionSlot.ts';
 import type { RackRedirects } from './rackRedirects.ts';
+import type { FetchRedirects } from './redirects/fetchRedirects.ts';
+import type { ProduceRedirects } from './redirects/produceRedirects.ts';
 
 /** A client may have sent the text that a message repeats. */
 const MESSAGE_LENGTH_MAX = 1000;
@@ -18,6 +20,8 @@ export interface KafkaSessionState extends ProducerConnection {
   mechanism: string | null;
   readonly fetches: FetchSessionSlot;
   readonly redirects: RackRedirects;
+  readonly fetchRedirects: FetchRedirects;
+  readonly produceRedirects: ProduceRedirects;
 }
 
 export interface KafkaCall {

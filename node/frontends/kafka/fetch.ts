@@ -36,7 +36,9 @@ export async function fetch(request: FetchRequest, call: KafkaCall): Promise<Fet
     const responses = await readDue({ session, passed }, { ...request, maxWaitMs }, call);
     const isEarly =
       (session.wakeUp?.isWoken === true || passed.size > passedCount) && maxWaitMs > 0;
-    if (!isEarly || [...responses.values()].some(isUrgent)) return session.respond(responses);
+    if (isEarly && ![...responses.values()].some(isUrgent)) continue;
+    const endpoints = call.session.fetchRedirects.apply(responses, request.rackId, call);
+    return Object.assign(session.respond(responses), endpoints);
   }
 }
 

@@ -22,6 +22,8 @@ import type { KafkaSessionState } from './call.ts';
 import { FetchSessionSlot } from './fetchSessionSlot.ts';
 import { HANDSHAKE_GRACE_MS, Handshake } from './handshake.ts';
 import { RackRedirects } from './rackRedirects.ts';
+import { FetchRedirects } from './redirects/fetchRedirects.ts';
+import { ProduceRedirects } from './redirects/produceRedirects.ts';
 import { DEFERRED_FETCH, RequestMeter, isConsuming, DEFERRED_SHARE_FETCH } from './metering.ts';
 import { BARE_TOKEN, encodeBareToken, receive, receiveBareToken } from './requests.ts';
 import type { ReceivedRequest } from './requests.ts';
@@ -91,7 +93,10 @@ export class KafkaSession implements StreamHandlers {
       mechanism: null,
       fetches: new FetchSessionSlot(services),
       redirects: new RackRedirects(services, principal),
+      fetchRedirects: new FetchRedirects(),
+      produceRedirects: new ProduceRedirects(),
       whenBegun: () => this.#whenBegun(),
+      hasWaitingRequests: () => this.#entries.length > this.#servedCount,
       reading: () => ({ sizeBytes: this.#readBytes, pausedMs: stream.pausedMs }),
       whenEnded: this.#ended.promise,
     };

@@ -14,10 +14,12 @@ import {
 } from '../../../protocol/recordBatch.ts';
 import { asWalrusError, type OnProduced, type Produced } from '../../log/append/appender.ts';
 import { isOffline } from '../../log/append/stall.ts';
+import type { Move } from '../../log/leaderMoves.ts';
 import type { TopicWriter } from '../../services/produceService.ts';
 import type { Services } from '../../services/services.ts';
 import { failureOf } from './call.ts';
 import type { KafkaCall } from './call.ts';
+import { type BatchSequence, readSequence } from './redirects/produceRedirects.ts';
 import { claimOf } from './transactions.ts';
 
 /** The version from which a producer can recover from a batch outside its transaction. */
@@ -86,6 +88,7 @@ export function produce(request: Request, call: KafkaCall): Promise<Response> {
 }
 
 async function appendAll(request: Request, call: KafkaCall): Promise<Response> {
+  const moves: Move[] = [];
   const responses = await new Promise<Written[]>((resolve) => {
     let pendingCount = 1;
     const onEnded = (): void => {
@@ -95,11 +98,15 @@ async function appendAll(request: Request, call: KafkaCall): Promise<Response> {
     // All appends begin in this turn, in which the request's bytes are valid.
     const written = request.topicData.map((topic) => {
       pendingCount += topic.partitionData.length;
-      return appendToTopic(topic, { request, call, onEnded });
+      return appendToTopic(topic, { request, call, moves, onEnded });
     });
     onEnded();
   });
-  if (request.acks !== 0) return { responses };
+  if (request.acks !== 0) {
+    if (moves.length === 0) return { responses };
+    const nodeEndpoints = call.services.node.moves.listEndpoints(moves, call.principal.listener);
+    return { responses, nodeEndpoints };
+  }
   const rejected = responses.flatMap((topic) => topic.partitionResponses).find(isFailed);
   // The only way to tell the producer is to close the connection, as Kafka does.
   if (rejected !== undefined)
@@ -121,6 +128,8 @@ interface Written {
 interface Writing {
   readonly request: Request;
   readonly call: KafkaCall;
+  /** The moves that its response names. */
+  readonly moves: Move[];
   /** One of its partitions has its response. */
   readonly onEnded: () => void;
 }
@@ -139,10 +148,15 @@ function appendToTopic(
       onEnded();
       return;
     }
-    const done: OnProduced = (result) => {
-      partitionResponses[at] =
-        result instanceof WalrusError ? failed(index, result, writer, call) : stored(index, result);
+    const batches = records ?? new Uint8Array(0);
+    const write = { topic: name, partition: index, sequence: readSequence(batches), level };
+    const respond = (response: Partition): void => {
+      partitionResponses[at] = response;
       onEnded();
+    };
+    const done: OnProduced = (result) => {
+      if (result instanceof WalrusError) respond(failed(write, result, writer, call));
+      else respond(acknowledge(write, result, writing));
     };
     try {
       writer ??= call.services.produce.writer(
@@ -151,17 +165,40 @@ function appendToTopic(
         request.transactionalId ?? undefined,
       );
       if (request.obstacle !== undefined) throw request.obstacle;
-      store(
-        writer,
-        { topic: name, partition: index, batches: records ?? new Uint8Array(0), level },
-        writing,
-        done,
-      );
+      const rejection = rejectIfMoved(write, writing);
+      if (rejection === null) store(writer, { write, batches }, writing, done);
+      else respond(rejection);
     } catch (error) {
       done(asWalrusError(error));
     }
   });
   return { name, partitionResponses };
+}
+
+/** O9. Returns null if the batch is to be appended. */
+function rejectIfMoved(write: Write, { request, call, moves }: Writing): Partition | null {
+  if (write.sequence === null || request.acks === 0) return null;
+  const move = call.session.produceRedirects.findRejection(write, write.sequence, call);
+  if (move === null) return null;
+  const { currentLeader, hasNewEpoch } = move;
+  const rejection = {
+    index: write.partition,
+    baseOffset: -1,
+    errorCode: KAFKA_ERROR.NOT_LEADER_OR_FOLLOWER,
+    errorMessage: `The partition has moved to node ${currentLeader.leaderId}`,
+  };
+  // Given a leader with an epoch that it knows, franz-go would not even refresh its metadata.
+  if (!hasNewEpoch) return rejection;
+  moves.push(move);
+  return { ...rejection, currentLeader };
+}
+
+function acknowledge(write: Write, produced: Produced, { call, moves }: Writing): Partition {
+  const response = stored(write.partition, produced);
+  const move = call.session.produceRedirects.findAnnouncement(write, write.sequence, call);
+  if (move === null) return response;
+  moves.push(move);
+  return { ...response, currentLeader: move.currentLeader };
 }
 
 function stored(index: number, { batches, logStartOffset }: Produced): Partition {
@@ -170,11 +207,12 @@ function stored(index: number, { batches, logStartOffset }: Produced): Partition
 }
 
 function failed(
-  index: number,
+  write: Write,
   error: WalrusError,
   writer: TopicWriter | undefined,
   call: KafkaCall,
 ): Partition {
+  const { partition: index, sequence } = write;
   const failure = {
     index,
     baseOffset: -1,
@@ -186,6 +224,9 @@ function failed(
   if (error.code === 'INVALID_TRANSACTION_STATE' && call.version >= FIRST_WITH_ABORTABLE) {
     return { ...failure, errorCode: KAFKA_ERROR.TRANSACTION_ABORTABLE };
   }
+  const isGap = failure.errorCode === KAFKA_ERROR.OUT_OF_ORDER_SEQUENCE_NUMBER && sequence !== null;
+  if (isGap && call.session.produceRedirects.excusesGap(write, sequence, call))
+    return { ...failure, errorCode: KAFKA_ERROR.NOT_ENOUGH_REPLICAS };
   // Only this code makes all clients refresh their metadata, and send keyless records elsewhere.
   return error.code === 'NOT_ENOUGH_REPLICAS' && isOffline(error)
     ? { ...failure, errorCode: KAFKA_ERROR.NOT_LEADER_OR_FOLLOWER }
@@ -210,16 +251,17 @@ function recordErrorsOf(error: WalrusError): NonNullable<Partition['recordErrors
 interface Write {
   readonly topic: string;
   readonly partition: number;
-  readonly batches: Uint8Array;
+  readonly sequence: BatchSequence | null;
   readonly level: Acks;
 }
 
 function store(
   writer: TopicWriter,
-  { topic, partition, batches, level }: Write,
+  { write, batches }: { readonly write: Write; readonly batches: Uint8Array },
   { request: { acks, timeoutMs }, call }: Writing,
   done: OnProduced,
 ): void {
+  const { topic, partition, level } = write;
   writer.checkSize(batches.length);
   const request = {
     topic,

@@ -31,7 +31,7 @@ async function handOver(isNextLate = false) {
       const { responses } = await client.call(KAFKA_APIS.Produce, 9, request);
       return responses[0]!.partitionResponses[0]!.baseOffset;
     };
-    return { send, parts: world.cluster.machines[index]!.parts! };
+    return { send, client, parts: world.cluster.machines[index]!.parts! };
   });
   const { rpc } = next!.parts;
   const call = rpc.call.bind(rpc);
@@ -83,4 +83,25 @@ test('a batch is rejected if the former leader is alive, but never flushes', asy
   expect(await Promise.race([retry, cluster.run(6000).then(() => 'waits')])).toBe('waits');
   spy.mockRestore();
   expect(await cluster.settled(retry)).toBe(0);
+});
+
+test('two nodes do not wait for each other when leadership returns during a handover', async () => {
+  const { cluster, former, next } = await handOver();
+  const { rpc } = next.parts;
+  const call = rpc.call.bind(rpc);
+  const spy = jest
+    .spyOn(rpc, 'call')
+    .mockImplementation((address, api, ...rest) =>
+      Object.is(api, FLUSH_PARTITION) ? new Promise(() => undefined) : call(address, api, ...rest),
+    );
+  // Each Metadata request waits behind a batch, which waits for the other node.
+  const first = next.send();
+  void next.client.call(KAFKA_APIS.Metadata, 9, {});
+  await cluster.run(100);
+  former.parts.drain.end();
+  await cluster.run(2000);
+  const second = former.send();
+  void former.client.call(KAFKA_APIS.Metadata, 9, {});
+  spy.mockRestore();
+  expect(await cluster.settled(Promise.all([first, second]), 10_000)).toEqual([0, 1]);
 });

@@ -14,12 +14,13 @@ import { MIB } from '../../../base/units.ts';
 import { FLUSH_PARTITION } from '../../../protocol/peer/forwarding.ts';
 import type { FlushRequest } from '../../../protocol/peer/forwarding.ts';
 import type { ServerContext } from '../../start/serverContext.ts';
+import { LeaderMoves } from '../leaderMoves.ts';
 import { isAwaited } from '../outage.ts';
 import type { PartitionName } from '../router.ts';
 import type { AppendQueues } from './appendQueues.ts';
 import type { OnProduced } from './appender.ts';
 import { FlushRequests } from './flushRequests.ts';
-import { LeaderHistory } from './leaderHistory.ts';
+import { DISAGREEMENT_MS_MAX, LeaderHistory } from './leaderHistory.ts';
 import type { Tenure } from './leaderHistory.ts';
 import { releasedError } from './stall.ts';
 
@@ -29,8 +30,6 @@ const TRANSIT_MS = 5;
 const QUIET_MS = 100;
 /** ...or, as other producers may keep writing, until those of this first period are decided. */
 const QUIET_WAIT_MS_MAX = 1000;
-/** Nodes learn of a new leader within this time of each other: a few heartbeats. */
-export const DISAGREEMENT_MS_MAX = 1000;
 const AGREEMENT_POLL_MS = 20;
 /**
  * Backpressure hides batches in sockets. A handover waits until each such connection has caught up,
@@ -68,6 +67,7 @@ interface Lane {
 export interface ProducerConnection {
   /** Resolves once the requests that have been read so far no longer wait for their turn. */
   whenBegun(): Promise<void>;
+  hasWaitingRequests(): boolean;
   /** How much has been read, and when backpressure last kept more from being read. */
   reading(): { readonly sizeBytes: number; readonly pausedMs: number };
   /** Resolves once nothing more is read. */
@@ -88,6 +88,7 @@ interface Passage extends PartitionName, Origin {
 }
 
 export class Handovers {
+  readonly moves: LeaderMoves;
   readonly #context: ServerContext;
   readonly #history: LeaderHistory;
   /** By topic and partition, until the topic is deleted. */
@@ -101,6 +102,7 @@ export class Handovers {
     this.#queues = queues;
     this.#context = context;
     this.#history = new LeaderHistory(context);
+    this.moves = new LeaderMoves(context, this.#history);
     this.#flushes = new FlushRequests(context);
     const { rpc, metadata } = context.parts;
     rpc.handle(FLUSH_PARTITION, (request) => this.#flush(request).then(() => null));
@@ -109,6 +111,16 @@ export class Handovers {
         if (!metadata.state.topics.has(name)) this.#inflows.delete(name);
       }
     });
+  }
+
+  /**
+   * Whether a flush would see all that a connection has sent. Otherwise it has to infer what the
+   * client knows, which works only if the client learns of all moves at once.
+   */
+  isCaughtUp(connection: ProducerConnection): boolean {
+    const unpausedMs = this.#context.clock.monotonicMs() - connection.reading().pausedMs;
+    const isGated = (this.#connections.get(connection)?.size ?? 0) > 0;
+    return unpausedMs >= CAUGHT_UP_MS && !isGated && !connection.hasWaitingRequests();
   }
 
   /** Appends a batch once it cannot overtake the earlier ones of its client. */
@@ -244,7 +256,9 @@ export class Handovers {
     if (request.leader !== parts.self.nodeId) {
       const lanes = [...this.#connections.keys()].flatMap((each) => inflow.lanes.get(each) ?? []);
       if (isAgreed) await Promise.all(lanes.map((lane) => this.#awaitBacklog(lane, request)));
-      await Promise.all([...inflow.busy].map(({ connection }) => connection.whenBegun()));
+      // Requests behind a gate cannot begin, and the gate may be waiting for the sender's flush.
+      const busy = [...inflow.busy].filter(({ gate }) => isAgreed || gate === null);
+      await Promise.all(busy.map(({ connection }) => connection.whenBegun()));
       if (isAgreed) await inflow.arrived.whenEnded();
       await this.#awaitQuiet(inflow);
     }

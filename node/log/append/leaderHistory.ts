@@ -8,6 +8,8 @@ import type { SegmentRecord } from '../../state/types.ts';
 import { advertisedLeaderOf, designatedLeaderOf } from '../advertisedLeader.ts';
 import type { PartitionName } from '../router.ts';
 
+/** Nodes learn of a new leader within this time of each other: a few heartbeats. */
+export const DISAGREEMENT_MS_MAX = 1000;
 /** Twice the clients' default `metadata.max.age.ms`: by then, all have seen a change. */
 const HANDOVER_MS_MAX = 600_000;
 /** For so long after a change, a lock that was still being stored may bring a leader back (Q5). */
@@ -19,6 +21,8 @@ export interface Tenure {
   readonly sinceMs: number;
   /** The nodes that clients may have written through before. */
   readonly formers: readonly NodeId[];
+  /** The last segment of the tenure before; null if this process has seen none. */
+  readonly formerSegmentId: SegmentId | null;
 }
 
 export class LeaderHistory {
@@ -26,6 +30,7 @@ export class LeaderHistory {
   readonly #startMs: number;
   /** By topic and partition, until the topic is deleted. */
   readonly #tenures = new Map<string, Map<number, Tenure>>();
+  readonly #lastSegmentIds = new WeakMap<Tenure, SegmentId>();
   /** The segments whose leader may change with the locks of a queue. */
   readonly #watched = new Set<SegmentId>();
 
@@ -83,14 +88,20 @@ export class LeaderHistory {
     const last = tenures.get(segment.partition);
     const leader = advertisedLeaderOf(segment, this.#context.parts);
     if (this.#dependsOnLocks(segment, leader, last)) this.#watched.add(segment.segmentId);
-    if (last?.leader === leader) return;
+    const tenure = last?.leader === leader ? last : this.#beginTenure(segment, leader, last);
+    tenures.set(segment.partition, tenure);
+    this.#lastSegmentIds.set(tenure, segment.segmentId);
+  }
+
+  #beginTenure(segment: SegmentRecord, leader: NodeId | null, last: Tenure | undefined): Tenure {
     // Any member may have stood in before this process started.
     const members = segment.ensemble.map(({ nodeId }) => nodeId);
     const earlier = last === undefined ? members : [last.leader, ...this.formersOf(last)];
-    tenures.set(segment.partition, {
+    return {
       leader,
       sinceMs: last === undefined ? this.#startMs : this.#context.clock.monotonicMs(),
       formers: [...new Set(earlier)].filter((id) => id !== null).filter((id) => id !== leader),
-    });
+      formerSegmentId: (last && this.#lastSegmentIds.get(last)) ?? null,
+    };
   }
 }

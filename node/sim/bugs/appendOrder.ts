@@ -1,10 +1,11 @@
-/** Planted bugs in the order of appends (O1-O8). */
+/** Planted bugs in the order of appends (O1-O9). */
 import type { PlantedBug } from './types.ts';
 
 const RECEIVER = 'node/log/append/runReceiver.ts';
 const SENDER = 'node/log/append/runSender.ts';
 const QUEUE = 'node/log/append/partitionQueue.ts';
 const HANDOVERS = 'node/log/append/handovers.ts';
+const REDIRECTS = 'node/frontends/kafka/redirects/produceRedirects.ts';
 
 export const APPEND_ORDER_BUGS: readonly PlantedBug[] = [
   {
@@ -144,5 +145,23 @@ export const APPEND_ORDER_BUGS: readonly PlantedBug[] = [
     focus: 'starvedLeader',
     seeds: 60,
     knownSeed: 1,
+  },
+  {
+    name: 'UnsequencedBatchRedirected',
+    rule: 'O9',
+    what: 'a former leader rejects a batch without a producer id',
+    changes: [{ file: REDIRECTS, find: ' || producerIdOf(batch) < 0', replace: '' }],
+    foundBy: ['AppendOrder'],
+    focus: 'plannedHandover',
+    seeds: 30,
+  },
+  {
+    name: 'RedirectLeavesGap',
+    rule: 'O9',
+    what: 'a former leader rejects one batch, and forwards those in flight behind it',
+    changes: [{ file: REDIRECTS, find: 'follows(batch, previous))', replace: 'false)' }],
+    foundBy: ['AppendOrder', 'HandoverUnnoticed'],
+    focus: 'plannedHandover',
+    seeds: 30,
   },
 ];

@@ -1,19 +1,29 @@
 /**
- * Replaces the brokers' addresses in the responses of one connection. Nodes do not send the
- * optional `nodeEndpoints` of produce and fetch responses, so those pass undecoded.
+ * Replaces the brokers' addresses in the responses of one connection. Nodes leave `nodeEndpoints`
+ * empty in the responses of share groups, so those pass undecoded.
  */
 import { readResponse } from '../../../protocol/kafka/clientFrames.ts';
-import { encodeResponse } from '../../../protocol/kafka/frames.ts';
+import { encodeResponse, readHeader, readRequest } from '../../../protocol/kafka/frames.ts';
 import { describeCluster } from '../../../protocol/kafka/messages/describeCluster.ts';
+import { fetch } from '../../../protocol/kafka/messages/fetch.ts';
 import { findCoordinator } from '../../../protocol/kafka/messages/findCoordinator.ts';
 import { metadata } from '../../../protocol/kafka/messages/metadata.ts';
+import { produce } from '../../../protocol/kafka/messages/produce.ts';
 import { LENGTH_BYTES } from './frames.ts';
 
-const KEYS = [metadata.key, findCoordinator.key, describeCluster.key];
+/** By key, the first version whose responses can have addresses. */
+const FIRST_WITH_ADDRESSES = new Map([
+  [metadata.key, 0],
+  [findCoordinator.key, 0],
+  [describeCluster.key, 0],
+  [produce.key, 10],
+  [fetch.key, 16],
+]);
 /** Key, version and correlation id. */
 const REQUEST_HEADER_BYTES = 8;
 const RESPONSE_HEADER_BYTES = 4;
-const PENDING_MAX = 10_000;
+/** The most that librdkafka has in flight. */
+const PENDING_MAX = 1_000_000;
 
 export interface Endpoint {
   readonly host: string;
@@ -38,11 +48,10 @@ export class AddressRewriter {
   async *requests(frames: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
     for await (const frame of frames) {
       const content = frame.subarray(LENGTH_BYTES);
-      // After SaslHandshake 0, tokens have no header, and may be empty.
-      const key = content.length < REQUEST_HEADER_BYTES ? -1 : content.readInt16BE(0);
-      if (KEYS.includes(key)) {
+      if (mayReturnAddresses(content)) {
         if (this.#pending.size >= PENDING_MAX)
-          throw new Error(`A client has over ${PENDING_MAX} metadata requests in flight`);
+          throw new Error(`A client has over ${PENDING_MAX} requests in flight`);
+        const key = content.readInt16BE(0);
         const correlationId = content.readInt32BE(4);
         this.#pending.set(correlationId, { key, version: content.readInt16BE(2), correlationId });
       }
@@ -58,13 +67,23 @@ export class AddressRewriter {
       if (request === undefined) yield frame;
       else {
         this.#pending.delete(request.correlationId);
-        yield* await this.#rewrite(request, content);
+        yield* (await this.#rewrite(request, content)) ?? [frame];
       }
     }
   }
 
-  async #rewrite(request: Request, content: Buffer): Promise<Uint8Array[]> {
+  /** @returns null if the response has no address. */
+  async #rewrite(request: Request, content: Buffer): Promise<Uint8Array[] | null> {
     const { key, version } = request;
+    if (key === produce.key || key === fetch.key) {
+      const api = key === produce.key ? produce : fetch;
+      const { response } = readResponse(api, version, content);
+      if (response.nodeEndpoints.length === 0) return null;
+      const nodeEndpoints = await Promise.all(
+        response.nodeEndpoints.map((each) => this.#local(each, each.nodeId)),
+      );
+      return encodeResponse(api, request, { ...response, nodeEndpoints });
+    }
     if (key === metadata.key) {
       const { response } = readResponse(metadata, version, content);
       const brokers = await Promise.all(
@@ -91,4 +110,16 @@ export class AddressRewriter {
   async #local<Broker extends Endpoint>(broker: Broker, nodeId: number): Promise<Broker> {
     return broker.host === '' ? broker : { ...broker, ...(await this.#endpointOf(nodeId)) };
   }
+}
+
+function mayReturnAddresses(request: Buffer): boolean {
+  // After SaslHandshake 0, tokens have no header, and may be empty.
+  if (request.length < REQUEST_HEADER_BYTES) return false;
+  const key = request.readInt16BE(0);
+  const version = request.readInt16BE(2);
+  if (version < (FIRST_WITH_ADDRESSES.get(key) ?? Infinity)) return false;
+  if (key !== produce.key) return true;
+  // With acks=0, there is no response.
+  const [, reader] = readHeader(request);
+  return readRequest(reader, produce, version).acks !== 0;
 }

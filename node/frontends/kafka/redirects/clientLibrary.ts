@@ -1,0 +1,16 @@
+/**
+ * The client libraries that follow a redirect without harm. Others are never redirected: on
+ * NOT_LEADER_OR_FOLLOWER, kafkajs for example can lose records, and rejoins its group (ADR 0450).
+ */
+import type { KafkaCall } from '../call.ts';
+
+export type ClientLibrary = 'java' | 'franz-go' | 'librdkafka';
+
+/** Recognizes a library by the name and version in its ApiVersions request (KIP-511). */
+export function identifyLibrary({ principal }: KafkaCall): ClientLibrary | null {
+  const { software, id } = principal.client;
+  if (software.startsWith('apache-kafka-java ')) return 'java';
+  // Older versions send ApiVersions only on their first connection. `kgo` is the default id.
+  if (software.startsWith('kgo ') || (software === '' && id === 'kgo')) return 'franz-go';
+  return /^confluent-kafka-|rdkafka/.test(software) ? 'librdkafka' : null;
+}
