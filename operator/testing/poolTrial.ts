@@ -146,9 +146,8 @@ export class PoolTrial {
 
   /** Lists each condition's status, and whether it would be true. */
   #claims(fewest: number): readonly (readonly [string, string, boolean])[] {
-    const areUp = [...this.nodes.members, ...this.nodes.disks.keys()].every((id) =>
-      this.nodes.isUp(id),
-    );
+    const present = [...this.nodes.disks].filter(([, disk]) => !disk.hasLeft).map(([id]) => id);
+    const areUp = [...this.nodes.members, ...present].every((id) => this.nodes.isUp(id));
     const isAnyLost = this.nodes.sole.diskIds.some((id) => this.forcedDisks.has(id));
     const isComplete = fewest >= REPLICAS && areUp && !isAnyLost && !this.#isLingering();
     const isSpread = isComplete && this.nodes.pinnedVoters === null;

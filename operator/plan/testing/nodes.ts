@@ -307,6 +307,7 @@ export class ModelNodes {
       this.#leaving.set(ordinal, copies - 1);
       return;
     }
+    this.records?.handOver(disk.diskId, this.#memberStatuses());
     Object.assign(disk, { isMember: false, hasLeft: true });
     this.#leaving.delete(ordinal);
     this.#voters = this.#voters.filter((voter) => voter !== ordinal);

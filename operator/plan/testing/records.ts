@@ -58,6 +58,15 @@ export class ModelRecords {
     }
   }
 
+  /** A decommission ends only once the other nodes have the replicas of its disk. */
+  handOver(diskId: string, members: Members): void {
+    const others = members.filter((member) => member.diskId !== diskId);
+    for (const segment of this.#segments.filter((each) => each.has(diskId))) {
+      const target = targetOf(segment, others);
+      if (target !== undefined) segment.add(target.diskId);
+    }
+  }
+
   /** Adds what the nodes say about their replicas. */
   describe(status: ClusterStatus): ClusterStatus {
     const { nodes, segments, leader } = status;
