@@ -128,6 +128,7 @@ describe('the CustomResourceDefinitions', () => {
     const text = fs.readFileSync(path.join(ROOT, 'crds', 'examples', name), 'utf8');
     for (const document of parseAllDocuments(text)) {
       const example = document.toJS() as Example;
+      if (example.kind === 'HorizontalPodAutoscaler') continue; // its schema is Kubernetes's own
       const schema =
         { WalrusTopic: topicSpec, WalrusUser: userSpec, WalrusMirror: mirrorSpec }[example.kind] ??
         spec;

@@ -62,6 +62,7 @@ const FRAMEWORK_NEEDS: Partial<Record<Framework, Partial<Suite>>> = {
 const KUBERNETES_MINUTES_DEFAULT = 4;
 /** `pod/pod` stands for `e2e/pod/pod.e2e.ts`. */
 export const KUBERNETES_MINUTES: Readonly<Record<string, number>> = {
+  'cases/autoscaler': 6,
   'cases/company': 8,
   'cases/core': 7,
   'cases/emptyVolumes': 9,
@@ -148,7 +149,7 @@ export const VERIFY: readonly VerifiedSuite[] = [
     row('containers', 10, 'npm run e2e:containers', { needs: 'namespaces' }),
     row('release', 3, 'npm run release'),
     row('examples', 4, 'npm run e2e:examples'),
-    row('console', 3, 'npm run e2e:console --', { tests: '^e2e/console/' }),
+    row('console', 4, 'npm run e2e:console --', { tests: '^e2e/console/' }),
     row('sso', 4, 'npm run e2e:sso --', { tests: '' }),
     ...FRAMEWORKS.map(frameworkRow),
     ...sourceFiles('.e2e.ts').map(kubernetesRow),

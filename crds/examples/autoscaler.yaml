@@ -1,0 +1,30 @@
+# Scales the WalrusCluster `walrus` by its nodes' load. See "Autoscale" in docs/kubernetes-scaling.md.
+apiVersion: autoscaling/v2
+kind: HorizontalPodAutoscaler
+metadata:
+  name: walrus
+spec:
+  scaleTargetRef:
+    apiVersion: walrus.io/v1alpha1
+    kind: WalrusCluster
+    name: walrus
+  minReplicas: 3
+  maxReplicas: 6
+  metrics:
+    - type: Pods
+      pods:
+        metric:
+          name: walrus_node_load_cores
+        target:
+          type: AverageValue
+          averageValue: 500m # half of a node's event loop, so that the others can cover a failure
+  behavior:
+    scaleUp:
+      stabilizationWindowSeconds: 60
+    # A node that leaves copies all its data to the others, so scale in reluctantly.
+    scaleDown:
+      stabilizationWindowSeconds: 3600
+      policies:
+        - type: Pods
+          value: 1
+          periodSeconds: 1800
