@@ -24,6 +24,8 @@ export const size = format((bytes) => {
 });
 export const byteRate = format((bytes) => `${size(bytes)}/s`);
 export const rate = format((count) => `${compact(count)}/s`);
+export const percent = format((value) => `${compact(value)}%`);
+export const coreShare = format((millicores) => percent(millicores / 10));
 
 /** Local time, to the millisecond. */
 export const time = format((ms) =>

@@ -4,6 +4,7 @@ import { AccessPage } from '../access/accessPage.tsx';
 import { ClientsPage } from '../clients/clientsPage.tsx';
 import { GroupPage } from '../groups/groupPage.tsx';
 import { GroupsPage } from '../groups/groupsPage.tsx';
+import { LoadPage } from '../load/loadPage.tsx';
 import { MirrorsPage } from '../mirrors/mirrorsPage.tsx';
 import { OverviewPage } from '../overview/overviewPage.tsx';
 import { QueuePage } from '../queues/queuePage.tsx';
@@ -42,6 +43,7 @@ export const PAGES: readonly Page[] = [
     Detail: QueuePage,
   },
   { title: 'Mirrors', icon: 'M12 3v18M8 7l-5 10h5zM16 7l5 10h-5z', Main: MirrorsPage },
+  { title: 'Load', icon: 'M6 20v-8M12 20V4M18 20V9', Main: LoadPage },
   { title: 'Clients', icon: 'M4 5h16v11H4zM12 16v4M8 20h8', Main: ClientsPage },
   { title: 'Access', icon: 'M5 11h14v9H5zM8 11V8a4 4 0 0 1 8 0v3', Main: AccessPage },
 ];

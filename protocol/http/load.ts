@@ -1,6 +1,7 @@
 /** Load and balancing in the HTTP API. */
 import { BALANCE_STATES, MOVE_REASONS } from '../../base/cluster/balancing.ts';
 import { about, boolean, count, list, nullable, object, oneOf, string } from './schema.ts';
+import type { ValueOf } from './schema.ts';
 
 const REPLICAS = about(list(count), 'Node ids, the leader first.');
 
@@ -44,3 +45,4 @@ export const LOAD = object({
     'Up to 100 of the present metadata leader, the newest first.',
   ),
 });
+export type Load = ValueOf<typeof LOAD>;

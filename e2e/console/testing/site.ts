@@ -24,7 +24,10 @@ export class Site {
   readonly #problems: string[] = [];
 
   /** Registers the hooks of a test file. */
-  constructor(settingsOf: (directory: string) => Promise<string[]> | string[] = () => []) {
+  constructor(
+    settingsOf: (directory: string) => Promise<string[]> | string[] = () => [],
+    { hasSpare = false } = {},
+  ) {
     const cleanups: (() => unknown)[] = [];
     beforeAll(async () => {
       const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'walrus-console-'));
@@ -37,6 +40,7 @@ export class Site {
       cleanups.push(() => this.#browser.close());
       this.cluster = await Cluster.start({
         nodesCount: 3,
+        hasSpare,
         directory,
         command: [path.resolve('cli/walrus.mjs'), 'node'],
         settings: ['--http-api', ...(await settingsOf(directory))],

@@ -1,4 +1,5 @@
 /** Walrus / Overview: is the cluster well, what goes through it, how fast, and what is refused. */
+import { BALANCING_ROW } from './balancingRow.ts';
 import { REQUEST_PANELS } from './requestPanels.ts';
 import { GOOD_AT_ZERO, PLAIN, graph, quantiles, stat, table, thresholds } from './panel.ts';
 import type { Dashboard, Row } from './panel.ts';
@@ -327,5 +328,5 @@ export const OVERVIEW: Dashboard = {
   title: 'Walrus / Overview',
   description: 'The health of a Walrus cluster, its throughput, its latency and its errors.',
   variables: clusterVariables('walrus_raft_term'),
-  rows: [health, traffic, latency, groups, refusals, nodes],
+  rows: [health, traffic, latency, groups, refusals, BALANCING_ROW, nodes],
 };
