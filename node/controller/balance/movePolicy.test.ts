@@ -107,7 +107,8 @@ test('restarts and repairs pause balancing for a bounded time, and a new node do
   expect([pauses.observe(down, false, 0), pauses.observe(up, false, 0)]).toEqual([null, null]);
   expect(pauses.observe(down, false, 0)).toBe('Restart');
   expect(pauses.observe(down, false, RESTART_PAUSE_MS)).toBeNull();
-  expect(pauses.observe(up, false, MINUTE_MS)).toBe('Restart');
+  expect(pauses.observe(up, false, RESTART_PAUSE_MS)).toBeNull();
+  expect(pauses.observe([candidate(1, { bootEpoch: 2 })], false, MINUTE_MS)).toBe('Restart');
   expect(pauses.observe(up, true, PAUSE_MS_MAX)).toBe('Repair');
   expect(pauses.observe(up, true, MINUTE_MS + PAUSE_MS_MAX)).toBeNull();
 });

@@ -9,8 +9,8 @@ export const RESTART_PAUSE_MS = 30_000;
 export const PAUSE_MS_MAX = 900_000;
 
 export class Pauses {
-  /** Each node's boot, or null while it is unavailable. Absent until it is first available. */
-  #boots = new Map<NodeId, number | null>();
+  /** When each node was last available, and with which boot. */
+  readonly #seen = new Map<NodeId, { diskId: string; bootEpoch: number; atMs: number }>();
   #restartedMs = -Infinity;
   #joinedMs = -Infinity;
   #pausedSinceMs: number | null = null;
@@ -26,19 +26,22 @@ export class Pauses {
     isRepairing: boolean,
     nowMs: number,
   ): 'Restart' | 'Repair' | null {
-    const boots = new Map<NodeId, number | null>();
-    for (const node of nodes) {
-      const before = this.#boots.get(node.place.nodeId);
-      const boot = isAvailable(node) ? node.bootEpoch : null;
-      if (before === undefined && boot === null) continue;
-      if (before === undefined) this.#joinedMs = nowMs;
-      else if (before !== boot) this.#restartedMs = nowMs;
-      boots.set(node.place.nodeId, boot);
-    }
-    this.#boots = boots;
-    const hasCause = isRepairing || nowMs - this.#restartedMs < RESTART_PAUSE_MS;
+    for (const node of nodes.filter(isAvailable)) this.#noteAvailable(node, nowMs);
+    // An overloaded node may miss heartbeats. Once it is back, its relief must not wait.
+    const leftMs = nodes
+      .filter((node) => !isAvailable(node))
+      .map(({ place }) => this.#seen.get(place.nodeId)?.atMs ?? -Infinity);
+    const hasCause =
+      isRepairing || nowMs - Math.max(this.#restartedMs, ...leftMs) < RESTART_PAUSE_MS;
     this.#pausedSinceMs = hasCause ? (this.#pausedSinceMs ?? nowMs) : null;
     if (nowMs - (this.#pausedSinceMs ?? -Infinity) >= PAUSE_MS_MAX) return null;
     return isRepairing ? 'Repair' : 'Restart';
+  }
+
+  #noteAvailable({ place, bootEpoch }: Candidate, atMs: number): void {
+    const before = this.#seen.get(place.nodeId);
+    if (before?.diskId !== place.diskId) this.#joinedMs = atMs;
+    else if (before.bootEpoch !== bootEpoch) this.#restartedMs = atMs;
+    this.#seen.set(place.nodeId, { diskId: place.diskId, bootEpoch, atMs });
   }
 }

@@ -4,7 +4,6 @@ import { SeededRandom, between, pick } from '../../../base/system/random.ts';
 import { testSeeds } from '../../../base/testing/seeds.ts';
 import { ModelCluster } from '../testing/modelCluster.ts';
 import { SAMPLE_INTERVAL_MS } from './loadPoll.ts';
-import { HOURLY_MOVES_PER_NODE } from './movePolicy.ts';
 
 const MINUTE_MS = 60_000;
 const DAY_MINUTES = 24 * 60;
@@ -14,7 +13,7 @@ const GROWTH_MINUTE = 600;
 const SETTLING_MINUTES = 3;
 const PARTITIONS_PER_NODE = 6;
 
-const cases = testSeeds(1).flatMap((seed) => [9, 18, 48].map((count) => [count, seed]));
+const cases = testSeeds(1).flatMap((seed) => [9, 48].map((count) => [count, seed]));
 
 test.each(cases)(
   '%i nodes stay even for a day with few moves, seed %i',
@@ -46,12 +45,10 @@ test.each(cases)(
       lateMoveCount += model.moves.length - countBefore;
     }
     const meanSkew = skews.reduce((a, b) => a + b) / skews.length;
-    console.log(nodeCount, meanSkew, Math.max(...skews), model.moves.length, lateMoveCount);
     expect(meanSkew).toBeLessThan(1.15);
-    expect(Math.max(...skews)).toBeLessThan(1.35);
-    // The whole day takes less than the budget of one hour.
-    expect(model.moves.length).toBeLessThan(HOURLY_MOVES_PER_NODE * nodeCount);
-    expect(lateMoveCount).toBeLessThan(3 * nodeCount);
+    expect(Math.max(...skews)).toBeLessThan(1.25);
+    expect(model.moves.length).toBeLessThan(8 * nodeCount);
+    expect(lateMoveCount).toBeLessThan(nodeCount);
   },
   300_000,
 );

@@ -99,6 +99,101 @@ export const PLACEMENT_BUGS: readonly PlantedBug[] = [
     ],
   },
   {
+    name: 'LoadUndoesSpread',
+    focus: 'shiftingLoad',
+    rule: 'Z4',
+    what: 'a move by load overrides the placement rule',
+    foundBy: ['SpreadKept'],
+    seeds: 6,
+    knownSeed: 2,
+    changes: [
+      {
+        file: 'node/controller/balance/moveSearch.ts',
+        find: 'this.#sumPenalties(layout) > this.#sumPenalties(before)',
+        replace: 'false',
+      },
+      {
+        file: 'node/controller/balance/moveSearch.ts',
+        find: 'OTHER_ZONE_FACTOR = 0.7',
+        replace: 'OTHER_ZONE_FACTOR = 2',
+      },
+      {
+        file: 'node/controller/placement/placement.ts',
+        find: '(pool, replicas, penalty)',
+        replace: '(pool, replicas, wanted.length > 1 ? () => 0 : penalty)',
+      },
+    ],
+  },
+  {
+    name: 'MoveNotAdvised',
+    focus: 'shiftingLoad',
+    rule: 'balancing',
+    what: 'the placement ignores where a move is to go',
+    foundBy: ['LoadSpread'],
+    seeds: 6,
+    knownSeed: 2,
+    changes: [
+      {
+        file: 'node/controller/balance/balancer.ts',
+        find: 'return { wanted, excess: this.#sheet.findExcess(partition, ids) };',
+        replace: 'return {};',
+      },
+    ],
+  },
+  {
+    name: 'SpikeMoves',
+    focus: 'shiftingLoad',
+    rule: 'balancing',
+    what: 'the highest sample counts, instead of the median',
+    foundBy: ['BalancingCalm'],
+    seeds: 6,
+    knownSeed: 2,
+    changes: [
+      {
+        file: 'node/controller/balance/movingMedian.ts',
+        find: '[MAJORITY_SAMPLES - 1]',
+        replace: '[WINDOW_SAMPLES - 1]',
+      },
+    ],
+  },
+  {
+    name: 'LightLoadMoves',
+    focus: 'shiftingLoad',
+    rule: 'balancing',
+    what: 'a light load is balanced too',
+    foundBy: ['BalancingCalm'],
+    seeds: 6,
+    knownSeed: 2,
+    changes: [
+      {
+        file: 'node/controller/balance/loadSheet.ts',
+        find: 'LIGHT_CORES = 0.05',
+        replace: 'LIGHT_CORES = 0',
+      },
+    ],
+  },
+  {
+    name: 'HotPartitionPassedAround',
+    focus: 'shiftingLoad',
+    rule: 'balancing',
+    what: 'a move need not leave its target below its source',
+    foundBy: ['BalancingCalm', 'LoadSpread'],
+    seeds: 6,
+    knownSeed: 2,
+    changes: [
+      {
+        file: 'node/controller/balance/moveSearch.ts',
+        find: 'Math.min(shed, fromLoad - toLoad - taken)',
+        replace: 'shed',
+      },
+      {
+        file: 'node/controller/balance/moveSearch.ts',
+        find: 'shed * (fromLoad - toLoad - taken)',
+        replace: 'shed',
+      },
+    ],
+  },
+  {
     name: 'VotersStayCrowded',
     focus: 'loseHost',
     rule: 'Z5',
