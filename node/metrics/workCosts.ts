@@ -5,10 +5,10 @@ export const ROLES = ['leader', 'follower', 'reader', 'forwarding'] as const;
 export type Role = (typeof ROLES)[number];
 
 const COSTS_US: Readonly<Record<Role, Record<'request' | 'batch' | 'kilobyte', number>>> = {
-  leader: { request: 400, batch: 15, kilobyte: 1.2 },
-  follower: { request: 200, batch: 6, kilobyte: 0.6 },
-  reader: { request: 300, batch: 10, kilobyte: 0.4 },
-  forwarding: { request: 200, batch: 10, kilobyte: 0.6 },
+  leader: { request: 800, batch: 10, kilobyte: 0.9 },
+  follower: { request: 400, batch: 4, kilobyte: 0.45 },
+  reader: { request: 600, batch: 10, kilobyte: 0.4 },
+  forwarding: { request: 400, batch: 6, kilobyte: 0.45 },
 };
 
 /** @param requestFactor - Below 1 where requests share their wake-ups, messages and syncs. */

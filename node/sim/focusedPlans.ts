@@ -210,7 +210,7 @@ export const FOCUSED_BY_KIND: Readonly<Partial<Record<ScenarioKind, Partial<RunP
   shiftingLoad: {
     nodeCount: 6,
     config: { ...LONG_SEGMENTS, metadataVoters: 3, maxSegmentEntries: 300 },
-    moves: { costFactor: 50 },
+    moves: { costFactor: 25 },
   },
   crowd: { config: { ...LONG_SEGMENTS, metadataVoters: 3, maxSegmentEntries: 100 } },
   disasters: { recordsPerProducer: 30, paceMs: 50 },

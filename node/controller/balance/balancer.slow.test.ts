@@ -29,7 +29,7 @@ afterEach(() => {
 
 /** Starts three of six nodes, and loads the partitions of one. @returns those. */
 async function start(moves: Partial<MoveSettings> = {}): Promise<number[]> {
-  cluster = new SimCluster({ seed: 1, nodeCount: 6, moves: { costFactor: 200, ...moves } });
+  cluster = new SimCluster({ seed: 1, nodeCount: 6, moves: { costFactor: 100, ...moves } });
   const world = { cluster, clients: new SimClients(cluster), random: new SeededRandom(1) };
   cluster.onOpened((_machine, parts) => void new LeaderAdmin(parts));
   await startNodes(1, 2, 3);

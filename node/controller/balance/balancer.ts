@@ -18,7 +18,7 @@ import type { Roller } from '../placement/roller.ts';
 import { formatKey } from './loadHistory.ts';
 import { LoadPoll } from './loadPoll.ts';
 import type { LoadPollOptions } from './loadPoll.ts';
-import { LIGHT_CORES, LoadSheet } from './loadSheet.ts';
+import { LoadSheet, getLightCores } from './loadSheet.ts';
 import { SATURATED_PERCENT, describeLoads } from './loadStatus.ts';
 import type { BalanceView, Move } from './movePlanner.ts';
 import { MovePolicy } from './movePolicy.ts';
@@ -42,6 +42,7 @@ const SHOWN_MOVES_MAX = 100;
 const HISTORY_DELAY_MS = 45_000;
 /** A busier event loop has no capacity to spare for history. */
 const SPARE_PERCENT_MAX = 70;
+const STRAINED_PERCENT = 50;
 
 export type BalanceMode = 'load' | 'count' | 'off';
 
@@ -73,6 +74,7 @@ export class Balancer {
   /** As of the last round, with the successors that were planned since. */
   #sheet = new LoadSheet([], [], new Map());
   #state: BalanceState;
+  #isStrained = false;
   #unevenMs = -Infinity;
   #nextMs = 0;
 
@@ -95,7 +97,9 @@ export class Balancer {
     return (
       clock.monotonicMs() - sinceMs >= HISTORY_DELAY_MS ||
       nodes.some(({ diskRank }) => diskRank > 0) ||
-      [...this.#poll.history.nodeLoads.values()].every(({ total }) => total < LIGHT_CORES)
+      [...this.#poll.history.nodeLoads.values()].every(
+        ({ total }) => total < getLightCores(this.#isStrained),
+      )
     );
   }
 
@@ -107,7 +111,7 @@ export class Balancer {
     const ids = nodes
       .filter((node) => isAvailable(node) && !node.isLeaving)
       .map(({ place }) => place.nodeId);
-    return { wanted, excess: this.#sheet.findExcess(partition, ids) };
+    return { wanted, excess: this.#sheet.findExcess(partition, ids, this.#isStrained) };
   }
 
   /** Counts a planned successor at once, so that the next ones do not pile onto the same node. */
@@ -134,6 +138,7 @@ export class Balancer {
   #runRound(nodes: readonly Candidate[], pause: BalanceState | null, nowMs: number): void {
     const { mode, bounds } = this.#options;
     const isMixed = nodes.some((one) => one.isHealthy && !this.#poll.canReport(one.place.nodeId));
+    this.#isStrained = this.#listBusy(STRAINED_PERCENT).length > 0;
     const view = this.#createView(nodes, mode === 'load' && !isMixed, nowMs);
     this.#sheet = new LoadSheet(nodes, view.loaded, view.fixedLoads);
     for (const move of this.#policy.next(view, nowMs, pause !== null)) this.#start(move, nowMs);
@@ -151,6 +156,7 @@ export class Balancer {
       nodes,
       loaded: usesLoad ? listLoaded(metadata, history) : [],
       fixedLoads: history.fixedLoads,
+      isStrained: this.#isStrained,
       saturatedIds: this.#listBusy(SATURATED_PERCENT),
       ...viewPartitions({ metadata, nodes, history, hasKafkaWriters }),
     };

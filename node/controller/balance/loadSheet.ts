@@ -2,8 +2,7 @@
 import type { NodeId } from '../../../base/units.ts';
 import type { Candidate } from '../placement/placement.ts';
 
-/** A node with less load than this, in cores, gains nothing from a move. */
-export const LIGHT_CORES = 0.05;
+const LIGHT_CORES = 0.05;
 /** A rollover may load a node this much above the mean, or above the emptiest one. */
 const ROLLOVER_SLACK = 0.05;
 
@@ -27,6 +26,14 @@ export interface WeightedPartition {
   readonly topic: string;
   readonly weight: Weight;
   readonly layout: Layout;
+}
+
+/**
+ * A node with less load than this gains nothing from a move.
+ * @param isStrained - Event loops are busy. Under a CPU limit, a small load is not light.
+ */
+export function getLightCores(isStrained: boolean): number {
+  return isStrained ? LIGHT_CORES / 10 : LIGHT_CORES;
 }
 
 export class LoadSheet {
@@ -74,10 +81,14 @@ export class LoadSheet {
   }
 
   /** By how much each of these nodes is too busy for the partition's next segment. */
-  findExcess(partition: WeightedPartition, ids: readonly NodeId[]): Map<NodeId, number> {
+  findExcess(
+    partition: WeightedPartition,
+    ids: readonly NodeId[],
+    isStrained = false,
+  ): Map<NodeId, number> {
     const getRest = (id: NodeId): number => this.getLoad(id) - this.getShare(partition, id);
     const mean = ids.reduce((sum, id) => sum + this.getLoad(id), 0) / ids.length;
-    const fitting = Math.max(LIGHT_CORES, mean) - partition.weight.leader;
+    const fitting = Math.max(getLightCores(isStrained), mean) - partition.weight.leader;
     const limit = Math.max(fitting, Math.min(...ids.map(getRest))) + ROLLOVER_SLACK * mean;
     return new Map(ids.map((id) => [id, Math.max(0, getRest(id) - limit)]));
   }

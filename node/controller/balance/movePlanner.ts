@@ -6,7 +6,7 @@ import type { MoveReason } from '../../../base/cluster/balancing.ts';
 import type { NodeId } from '../../../base/units.ts';
 import { isAvailable } from '../placement/placement.ts';
 import type { Candidate } from '../placement/placement.ts';
-import { LIGHT_CORES, LoadSheet } from './loadSheet.ts';
+import { LoadSheet, getLightCores } from './loadSheet.ts';
 import type { Layout, WeightedPartition } from './loadSheet.ts';
 import { ROUND_MOVES_MAX, searchMoves } from './moveSearch.ts';
 import type { Step } from './moveSearch.ts';
@@ -35,6 +35,8 @@ export interface BalanceView {
   readonly fixedLoads: ReadonlyMap<NodeId, number>;
   /** They take no load, however little is counted for them: their hosts may be slower. */
   readonly saturatedIds: readonly NodeId[];
+  /** Whether the event loop of any node with clients is busy. */
+  readonly isStrained: boolean;
   /** A bounded sample of the partitions whose ensemble begins with a node. */
   listPreferred(id: NodeId): readonly OpenPartition[];
   /** The partitions that their advertised leader does not lead. */
@@ -60,7 +62,7 @@ export interface Move {
 export function planByLoad(request: PlanRequest): Move[] {
   const { nodes, hasBegun, saturatedIds } = request;
   const sheet = new LoadSheet(nodes, request.loaded, request.fixedLoads);
-  const loadMin = hasBegun ? LIGHT_CORES / 2 : LIGHT_CORES;
+  const loadMin = getLightCores(hasBegun || request.isStrained);
   const sources = listIds(nodes.filter(isStaying)).filter((id) => sheet.getLoad(id) >= loadMin);
   const steps = searchMoves(sheet, {
     sources,

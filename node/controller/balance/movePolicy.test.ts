@@ -71,6 +71,16 @@ test.each([
   expect(model.moves).toEqual([]);
 });
 
+test('a small load is balanced if it saturates a node, one move at a time', () => {
+  const model = new ModelCluster(3, 30);
+  const rates = loadNode(model, 1, 2);
+  model.run(3 * MINUTE_MS, rates);
+  expect(model.moves).toEqual([]);
+  model.saturatedIds = [nodeId(1)];
+  model.run(20_000, rates);
+  expect(model.moves).toMatchObject([{ reason: 'Load' }]);
+});
+
 test('waits while the target is saturated or balancing is paused', () => {
   const model = new ModelCluster(3, 9);
   const rates = loadNode(model, 1);

@@ -3,7 +3,7 @@
  * load have a budget. It reads no clock and sends nothing.
  */
 import type { BalanceState } from '../../../base/cluster/balancing.ts';
-import { LIGHT_CORES, LoadSheet } from './loadSheet.ts';
+import { LoadSheet, getLightCores } from './loadSheet.ts';
 import { planByCount, planByLoad, planReturns } from './movePlanner.ts';
 import type { BalanceView, Move, PlanRequest } from './movePlanner.ts';
 
@@ -18,6 +18,8 @@ const LOAD_DELAY_MS = 12_000;
 export const REST_MS = 60_000;
 /** A quiet night does not undo the placement of the day. */
 const PLACED_BY_LOAD_MS = 24 * HOUR_MS;
+/** Rollovers cost CPU too, so a busy cluster has one move per round for this many nodes. */
+const STRAINED_NODES_PER_MOVE = 3;
 /** The budget for an hour, or one move for each partition with traffic if that is more. */
 export const HOURLY_MOVES_PER_NODE = 20;
 
@@ -121,23 +123,26 @@ export class MovePolicy {
     const byCount = this.#count.check(request, nowMs, isPaused);
     // Each plan assumes that the others move nothing.
     if (returns.length > 0) return returns;
-    const paid = byLoad.slice(0, affordable);
+    const countMax = view.isStrained
+      ? Math.ceil(view.nodes.length / STRAINED_NODES_PER_MOVE)
+      : Infinity;
+    const paid = byLoad.slice(0, Math.min(affordable, countMax));
     this.#refilledMs += paid.length * costMs;
     for (const { key } of paid) {
       this.rest(key, nowMs);
       this.#placedByLoad.set(key, nowMs + PLACED_BY_LOAD_MS);
     }
-    return this.#load.isDue(nowMs) && !this.#isOverBudget ? paid : byCount;
+    return this.#load.isDue(nowMs) && !this.#isOverBudget ? paid : byCount.slice(0, countMax);
   }
 
-  #update({ nodes, loaded, fixedLoads }: BalanceView, nowMs: number): void {
+  #update({ nodes, loaded, fixedLoads, isStrained }: BalanceView, nowMs: number): void {
     // A node that is added at night gets its share by count.
     if (nodes.length > this.#nodeCount) this.#placedByLoad.clear();
     this.#nodeCount = nodes.length;
     for (const deadlines of [this.#resting, this.#placedByLoad])
       for (const [key, untilMs] of deadlines) if (untilMs <= nowMs) deadlines.delete(key);
     const sheet = new LoadSheet(nodes, loaded, fixedLoads);
-    if (nodes.every(({ place }) => sheet.getLoad(place.nodeId) < LIGHT_CORES)) return;
+    if (nodes.every(({ place }) => sheet.getLoad(place.nodeId) < getLightCores(isStrained))) return;
     for (const { key } of loaded) this.#placedByLoad.set(key, nowMs + PLACED_BY_LOAD_MS);
   }
 }

@@ -87,6 +87,7 @@ export class ModelCluster {
         return { key, topic: 't', weight, layout: this.#getLayout(key) };
       }),
       fixedLoads: history.fixedLoads,
+      isStrained: this.saturatedIds.length > 0,
       saturatedIds: this.saturatedIds,
       listPreferred: (id) =>
         (byLeader.get(id) ?? []).map(([at, layout]) => {

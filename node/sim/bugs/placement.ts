@@ -135,8 +135,8 @@ export const PLACEMENT_BUGS: readonly PlantedBug[] = [
     changes: [
       {
         file: 'node/controller/balance/balancer.ts',
-        find: 'return { wanted, excess: this.#sheet.findExcess(partition, ids) };',
-        replace: 'return {};',
+        find: 'if (partition === undefined) return { wanted };',
+        replace: 'if (partition === undefined || wanted !== undefined) return {};',
       },
     ],
   },
