@@ -9,6 +9,8 @@ export interface DiskWorkerData {
   readonly window: SharedArrayBuffer;
   /** A Float64Array with a row for each operation of a round. */
   readonly table: SharedArrayBuffer;
+  /** An Int32Array of one cell, which the event loop sets to 1 to start a round. */
+  readonly signal: SharedArrayBuffer;
 }
 
 /** The columns of the table, which costs far less than cloning an object for each write. */
@@ -29,13 +31,38 @@ export const LACKED_SPACE = 4;
 
 export type OtherOperation = Exclude<DiskOperation, WriteOperation>;
 
-/** As much of a commit as fits into the window and the table. Null ends the thread. */
+/**
+ * As much of a commit as fits into the window and the table. Null ends the thread. A round that
+ * differs from the last one only in shared memory needs no message.
+ */
 export type Round = [
   rowCount: number,
   paths: string[],
   others: OtherOperation[],
   syncPaths: readonly string[],
 ];
+
+/** Whether the thread can use `last` in place of `round`. */
+export function isSameRound(round: Round, last: Round): boolean {
+  return (
+    round[0] === last[0] &&
+    isSameList(round[1], last[1], Object.is) &&
+    isSameList(
+      round[2],
+      last[2],
+      (a, b) => a.kind === 'sync' && b.kind === 'sync' && a.path === b.path,
+    ) &&
+    isSameList(round[3], last[3], Object.is)
+  );
+}
+
+function isSameList<Item>(
+  a: readonly Item[],
+  b: readonly Item[],
+  isSame: (a: Item, b: Item) => boolean,
+): boolean {
+  return a.length === b.length && a.every((item, at) => isSame(item, b[at] as Item));
+}
 
 export interface ClonedError {
   readonly code: ErrorCode;

@@ -1,7 +1,7 @@
 /**
  * A `DiskQueue` with a thread of its own (docs/adr/0400). A commit travels in rounds: its bytes are
  * copied into a window of shared memory, which belongs to the thread until it replies. Most commits
- * take one round, and so cost the event loop one message each way.
+ * take one round, and so cost the event loop one wake-up each way.
  */
 import path from 'node:path';
 import process from 'node:process';
@@ -18,7 +18,14 @@ import type {
   WriteOperation,
 } from '../../base/system/diskQueue.ts';
 import { MIB } from '../../base/units.ts';
-import { IS_DIRECT, LACKED_SPACE, MAY_LACK_SPACE, NO_WRITE, ROW } from './diskMessages.ts';
+import {
+  IS_DIRECT,
+  LACKED_SPACE,
+  MAY_LACK_SPACE,
+  NO_WRITE,
+  ROW,
+  isSameRound,
+} from './diskMessages.ts';
 import type {
   ClonedError,
   DiskWorkerData,
@@ -68,9 +75,11 @@ class DiskThread implements DiskQueue {
   readonly #worker: Worker;
   readonly #window = Buffer.from(new SharedArrayBuffer(WINDOW_BYTES));
   readonly #table = new Float64Array(new SharedArrayBuffer(8 * ROW.SIZE * ROWS_MAX));
+  readonly #signal = new Int32Array(new SharedArrayBuffer(4));
   /** The first one is in flight. */
   readonly #commits: Commit[] = [];
   readonly #exited: Promise<void>;
+  #lastRound: Round | null = null;
   #roundStartMs = 0;
   #isClosing = false;
   /** Set if the thread has died. */
@@ -85,6 +94,7 @@ class DiskThread implements DiskQueue {
         root,
         window: this.#window.buffer,
         table: this.#table.buffer,
+        signal: this.#signal.buffer,
       } satisfies DiskWorkerData,
       trackUnmanagedFds: false, // it hands descriptors to this thread
       ...withoutPreloads(),
@@ -144,9 +154,18 @@ class DiskThread implements DiskQueue {
     if (error) {
       for (const { done } of this.#commits.splice(0))
         setImmediate(done, { error, doneCount: 0, syncMs: 0 });
-    } else if (commit) this.#worker.postMessage(this.#nextRound(commit));
-    else if (this.#isClosing) this.#worker.postMessage(null);
+    } else if (commit) this.#start(this.#nextRound(commit));
+    else if (this.#isClosing) this.#start(null);
     else this.#worker.unref();
+  }
+
+  #start(round: Round | null): void {
+    const last = this.#lastRound;
+    if (round === null || last === null || !isSameRound(round, last))
+      this.#worker.postMessage(round);
+    this.#lastRound = round;
+    Atomics.store(this.#signal, 0, 1);
+    Atomics.notify(this.#signal, 0);
   }
 
   #nextRound(commit: Commit): Round {

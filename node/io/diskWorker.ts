@@ -1,5 +1,5 @@
 /** The thread of a `DiskThread`: it writes, syncs and renames, and decides nothing. */
-import { parentPort, workerData } from 'node:worker_threads';
+import { parentPort, receiveMessageOnPort, workerData } from 'node:worker_threads';
 import { assertDefined } from '../../base/assert.ts';
 import type { WalrusError } from '../../base/errors.ts';
 import type { DiskOperation } from '../../base/system/diskQueue.ts';
@@ -20,6 +20,7 @@ const WITH_RESULTS: readonly OtherOperation['kind'][] = ['read', 'open', 'measur
 const port = assertDefined(parentPort, 'The disk worker runs in a thread');
 const data = workerData as DiskWorkerData;
 const table = new Float64Array(data.table);
+const signal = new Int32Array(data.signal);
 const clock = { monotonicMs: () => performance.now() };
 const runner = new OperationRunner(new RealDisk(data.root, { isPrepared: true }), clock);
 const syncs = new ParallelSyncs((path) => runner.fileToSync(path), clock);
@@ -85,11 +86,15 @@ async function run(round: Round): Promise<RoundReply> {
   };
 }
 
-port.on('message', (round: Round | null) => {
-  if (round !== null) {
-    void run(round).then((reply) => port.postMessage(reply));
-    return;
-  }
-  runner.close();
-  port.close();
-});
+/** Blocks until the next round, which costs much less than a turn of an event loop. */
+function awaitRound(last: Round | null): Round | null {
+  while (Atomics.exchange(signal, 0, 0) === 0) Atomics.wait(signal, 0, 0);
+  const received = receiveMessageOnPort(port);
+  return received === undefined ? last : (received.message as Round | null);
+}
+
+port.ref(); // nothing else keeps the thread alive while it waits for a SyncThread
+for (let round = awaitRound(null); round !== null; round = awaitRound(round))
+  port.postMessage(await run(round));
+runner.close();
+port.close();

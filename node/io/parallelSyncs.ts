@@ -36,6 +36,9 @@ export class ParallelSyncs {
 
   /** @returns the first failure, once no sync is in progress. */
   async syncAll(paths: readonly string[]): Promise<WalrusError | null> {
+    const [first] = paths;
+    if (first === undefined) return null;
+    if (paths.length === 1) return failureOf(() => this.#fileAt(first).sync());
     const startMs = this.#clock.monotonicMs();
     for (const left = [...paths]; left.length > 0;) {
       const own = assertDefined(left.pop(), 'A path is left');
