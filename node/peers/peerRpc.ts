@@ -19,7 +19,7 @@ import { splitBundle } from '../../protocol/peer/bundle.ts';
 import { MESSAGE_KIND, messageKindOf } from '../../protocol/peer/envelope.ts';
 import { REPORT_HEALTH } from '../../protocol/peer/health.ts';
 import { PRODUCER_SNAPSHOT } from '../../protocol/peer/replicas.ts';
-import { CLOSE_SEGMENT, HEARTBEAT } from '../../protocol/peer/requests.ts';
+import { CLOSE_SEGMENT, HEARTBEAT, PROPOSE_OWN } from '../../protocol/peer/requests.ts';
 import {
   decodeRpcRequest,
   decodeRpcRequestHeader,
@@ -36,9 +36,12 @@ import type { CallOptions, Handler, PeerRpc } from './types.ts';
 
 /** How many requests of this node may wait for their answers. */
 export const OUTSTANDING_COUNT_MAX = 16_384;
-/** The requests that sessions and handovers wait for. */
+/**
+ * The requests that sessions and handovers wait for, and offset commits, whose response then shares
+ * a write with Raft's commit index.
+ */
 const URGENT: ReadonlySet<number> = new Set(
-  [HEARTBEAT, REQUEST_GRACE, REPORT_HEALTH, CLOSE_SEGMENT, PRODUCER_SNAPSHOT].map(
+  [HEARTBEAT, REQUEST_GRACE, REPORT_HEALTH, CLOSE_SEGMENT, PRODUCER_SNAPSHOT, PROPOSE_OWN].map(
     ({ apiKey }) => apiKey,
   ),
 );

@@ -9,22 +9,22 @@
  * | 25 | 16 | disk id of the server that is meant |
  * | 41 | - | the message, as node/raft encodes it |
  */
-import { ByteReader, ByteWriter, fromHex, toHex } from '../../base/binary/bytes.ts';
+import { ByteReader, ByteWriter } from '../../base/binary/bytes.ts';
 import { nodeId } from '../../base/units.ts';
 import { MESSAGE_KIND } from '../../protocol/peer/envelope.ts';
+import { idBytes, readId } from '../../protocol/peer/idCache.ts';
 import { diskOfServer, nodeOfServer, serverId } from '../raft/types.ts';
 import type { ServerId } from '../raft/types.ts';
 
 export const RAFT_ENVELOPE_BYTES = 41;
-const DISK_ID_BYTES = 16;
 
 /** The header that goes before a Raft message's parts. */
 export function encodeRaftEnvelope(from: ServerId, to: ServerId): Uint8Array {
   return new ByteWriter(RAFT_ENVELOPE_BYTES)
     .u8(MESSAGE_KIND.RAFT)
     .u64(nodeOfServer(from))
-    .raw(fromHex(diskOfServer(from)))
-    .raw(fromHex(diskOfServer(to)))
+    .raw(idBytes(diskOfServer(from)))
+    .raw(idBytes(diskOfServer(to)))
     .finish();
 }
 
@@ -41,7 +41,7 @@ export function decodeRaftEnvelope(bytes: Uint8Array): RaftEnvelope {
   reader.u8();
   const node = reader.u64();
   if (node === 0) reader.fail('its node id is 0');
-  const from = serverId(nodeId(node), toHex(reader.raw(DISK_ID_BYTES)));
-  const toDiskId = toHex(reader.raw(DISK_ID_BYTES));
+  const from = serverId(nodeId(node), readId(reader, bytes));
+  const toDiskId = readId(reader, bytes);
   return { from, toDiskId, message: reader.raw(reader.remaining) };
 }

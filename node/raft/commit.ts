@@ -26,6 +26,7 @@ export function advanceCommit(raft: Raft): void {
   if (index <= raft.commitIndex) return;
   if (raft.trail.termAt(index) !== raft.currentTerm) return;
   raft.commitIndex = index;
+  for (const progress of raft.progress.values()) progress.isSpare = progress.matchIndex < index;
   broadcastEntries(raft);
   advanceReads(raft);
   const latest = latestConfiguration(raft);

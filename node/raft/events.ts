@@ -26,7 +26,10 @@ export type RaftEvent =
       readonly commands: readonly Uint8Array[];
       /** The only servers that need to apply them at once. Default: all. */
       readonly awaitedBy?: ReadonlySet<ServerId> | undefined;
+      /** Voters that neither wait nor were needed lately get them at `SendHeld`, or a heartbeat. */
+      readonly mayHold?: boolean;
     }
+  | { readonly type: 'SendHeld' }
   /** All log writes up to this one are durable. */
   | { readonly type: 'Persisted'; readonly writeId: number }
   /**

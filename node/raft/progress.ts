@@ -51,6 +51,8 @@ export interface Progress {
    * next heartbeat, and a learner also gets them only then.
    */
   awaitedIndex: number;
+  /** Whether the last commit was made without this peer. */
+  isSpare: boolean;
   /** The newest heartbeat round that the peer has answered (read index). */
   ackedRound: number;
   inFlight: InFlight[];
@@ -69,6 +71,7 @@ export function newProgress(lastIndex: LogIndex): Progress {
     isProbeSent: false,
     sentCommit: logIndex(0),
     awaitedIndex: Infinity,
+    isSpare: false,
     ackedRound: 0,
     inFlight: [],
     inFlightBytes: 0,

@@ -77,6 +77,8 @@ export interface Raft {
   readonly random: Random;
   /** Whether it may promise anything: votes, acknowledgements, leadership (ADR 0011). */
   isAdmitted: boolean;
+  /** Whether entries are held back for spare voters that do not wait for them. */
+  holdsForSpares: boolean;
 
   currentTerm: Term;
   votedFor: ServerId | null;
@@ -208,6 +210,7 @@ export function newRaft({ id, random, persisted, options }: RaftConfig): Raft {
     progress: new Map(),
     quorumElapsedTicks: 0,
     transfer: null,
+    holdsForSpares: false,
     round: 0,
     reads: [],
     output: newOutput(),

@@ -44,11 +44,13 @@ export function noteAwaited(raft: Raft, awaitedBy?: ReadonlySet<ServerId>): void
   }
 }
 
-/** Whether a learner's next entries can wait. A snapshot must not overtake them meanwhile. */
-function canWait(raft: Raft, to: ServerId, { state, nextIndex, awaitedIndex }: Progress): boolean {
+/** Whether a peer's next entries can wait. A snapshot must not overtake them meanwhile. */
+function canWait(raft: Raft, to: ServerId, progress: Progress): boolean {
+  const { state, nextIndex, awaitedIndex, isSpare } = progress;
   if (state !== 'Replicate' || nextIndex <= awaitedIndex) return false;
   const isNear = 2 * (raft.trail.lastIndex - nextIndex + 1) < raft.options.trailingEntries;
-  return isNear && !isVoter(latestConfiguration(raft).configuration, to);
+  const isHeld = isSpare && raft.holdsForSpares && raft.transfer === null;
+  return isNear && (isHeld || !isVoter(latestConfiguration(raft).configuration, to));
 }
 
 /** Sends a peer what it needs now, as far as the limits allow: entries, and the commit index. */

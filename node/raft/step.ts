@@ -15,7 +15,7 @@ import { advanceReads, requestRead } from './readIndex.ts';
 import { receive } from './recv/receive.ts';
 import { advanceCommit } from './commit.ts';
 import { tickLeader } from './leader.ts';
-import { peerUnreachable } from './replication.ts';
+import { broadcastEntries, peerUnreachable } from './replication.ts';
 import { sendMatch } from './send.ts';
 import { snapshotPersisted, snapshotTaken } from './snapshot.ts';
 import { becomeFollower } from './terms.ts';
@@ -60,7 +60,12 @@ function dispatch(raft: Raft, event: RaftEvent): void {
       receive(raft, event.from, event.message);
       return;
     case 'Propose':
+      raft.holdsForSpares = event.mayHold === true;
       propose(raft, event.commands, event.awaitedBy);
+      return;
+    case 'SendHeld':
+      raft.holdsForSpares = false;
+      if (raft.role === 'Leader') broadcastEntries(raft);
       return;
     case 'Persisted':
       persisted(raft, event.writeId);

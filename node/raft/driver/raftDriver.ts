@@ -47,6 +47,7 @@ import type { Waiter } from './pendingProposals.ts';
 import { PeerMessages } from './peerMessages.ts';
 import { PendingReads } from './pendingReads.ts';
 import { SnapshotKeeper } from './snapshotKeeper.ts';
+import { SpareVoters } from './spareVoters.ts';
 import { statusOf } from './status.ts';
 import { Ticker } from './ticker.ts';
 import type { Caller, TransferWaiter } from './waiters.ts';
@@ -67,6 +68,7 @@ export class RaftDriver implements RaftNode {
   readonly #proposals = new PendingProposals();
   readonly #reads: PendingReads;
   readonly #snapshots: SnapshotKeeper;
+  readonly #spares: SpareVoters;
   readonly #ticker: Ticker;
   readonly #listeners: ((status: RaftStatus) => void)[] = [];
   readonly #events: { readonly event: RaftEvent; readonly caller?: Caller | undefined }[] = [];
@@ -120,6 +122,9 @@ export class RaftDriver implements RaftNode {
       },
       onInstalled: (snapshot, adopt) => this.#installed(snapshot, adopt),
       onFailed,
+    });
+    this.#spares = new SpareVoters(clock, () => {
+      if (!this.#isStopped) this.#handle({ type: 'SendHeld' });
     });
     this.#ticker = new Ticker({
       clock,
@@ -351,7 +356,8 @@ export class RaftDriver implements RaftNode {
       else this.#proposals.batchAppended(proposed.firstIndex, proposed.term, batch);
     };
     const awaitedBy = awaitersOf(batch);
-    this.#handle({ type: 'Propose', commands, awaitedBy }, { look, reject: rejectAll });
+    const mayHold = awaitedBy !== undefined && this.#spares.hold();
+    this.#handle({ type: 'Propose', commands, awaitedBy, mayHold }, { look, reject: rejectAll });
   }
 
   /** Handles an event, after those that came before it. */

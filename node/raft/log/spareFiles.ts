@@ -3,7 +3,7 @@
  * cheaper than one that must also record a new length. Old segments are
  * reused.
  */
-import type { Disk } from '../../../base/system/disk.ts';
+import { PAGE_BYTES, type Disk } from '../../../base/system/disk.ts';
 import { writeOf, type DiskOperation } from '../../../base/system/diskQueue.ts';
 import { KIB } from '../../../base/units.ts';
 import type { OrderedWrites } from './orderedWrites.ts';
@@ -11,6 +11,8 @@ import type { OrderedWrites } from './orderedWrites.ts';
 /** How many spare files are kept. Further old segments are removed. */
 const SPARES_MAX = 2;
 const SLICE_BYTES = 256 * KIB;
+/** Linux caches each write as one folio, and a sync walks through all of a changed folio. */
+const ZEROS = new Uint8Array(PAGE_BYTES);
 const NAME = /^spare-[0-9]+$/;
 
 export class SpareFiles {
@@ -68,7 +70,8 @@ export class SpareFiles {
   #slice(path: string, at: number): DiskOperation[] {
     const end = Math.min(at + SLICE_BYTES, this.#sizeBytes);
     const operations: DiskOperation[] = at === 0 ? [{ kind: 'create', path }] : [];
-    operations.push(writeOf(path, new Uint8Array(end - at), at));
+    for (let page = at; page < end; page += PAGE_BYTES)
+      operations.push(writeOf(path, ZEROS.subarray(0, end - page), page));
     if (end === this.#sizeBytes) operations.push({ kind: 'sync', path });
     return operations;
   }

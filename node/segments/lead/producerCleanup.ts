@@ -18,6 +18,7 @@ import type { Metadata, SegmentRecord } from '../../state/types.ts';
 export function cleanUpProducers(service: MetadataService, host: ReplicaHost, clock: Clock): void {
   let isFirst = true;
   service.onApplied((change) => {
+    if (!isFirst && !change.isRestored && change.segments.size === 0) return;
     const ids = isFirst || change.isRestored ? host.segmentIds() : change.segments;
     void inTurns(
       clock,
