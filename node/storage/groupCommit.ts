@@ -75,7 +75,7 @@ export class GroupCommit {
   onFull: (error: WalrusError) => void = () => undefined;
   /** While set, no group is scheduled. Whoever clears it calls `commit`. */
   isHeld = false;
-  /** When a group last had many members and bytes. */
+  /** When a group last had many members and bytes, or the journal took some of them. */
   sharedSyncMs = Number.NEGATIVE_INFINITY;
   readonly syncTimes: SyncTimes;
   readonly #options: GroupCommitOptions;
@@ -274,8 +274,8 @@ export class GroupCommit {
     journal.beginGroup();
     const bytes = this.#bytes;
     this.#bytes = 0;
-    if (members.length >= SHARED_MEMBERS_MIN && bytes >= SHARED_BYTES_MIN)
-      this.sharedSyncMs = clock.monotonicMs();
+    const isWide = members.length >= SHARED_MEMBERS_MIN && bytes >= SHARED_BYTES_MIN;
+    if (isWide || writers.length < members.length) this.sharedSyncMs = clock.monotonicMs();
     const waiters = this.#waiters.splice(0);
     const afterwards = this.#afterwards.splice(0);
     const hasSyncs = sync === 'always' && plan.syncPaths.length > 0;

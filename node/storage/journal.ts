@@ -41,6 +41,8 @@ export function journalWithin(memoryBytes: number): JournalSettings {
 const RECORD_SHARE_MAX = 1 / 8;
 /** How many holders one group writes out, which delays its appends. */
 const EVICTIONS_PER_GROUP_MAX = 128;
+/** Holders fall due in this many steps per `holdMs`, so that several share the sync of an arena. */
+const HOLD_STEP_COUNT = 10;
 /** Left for empty records, which prove the last one durable and free the ring. */
 const RESERVE_BYTES = 8 * JOURNAL_HEADER_BYTES;
 /** After a tick without a record, an empty one follows if it has something to tell. */
@@ -151,7 +153,9 @@ export class Journal {
     const taken = this.#fitting(offering, settings);
     if (taken.length === 0 && !this.#isRecordDue) return;
     const { sequence, position } = this.#head;
-    const hold = { sequence, position, dueMs: this.#clock.monotonicMs() + settings.holdMs };
+    const stepMs = settings.holdMs / HOLD_STEP_COUNT;
+    const dueMs = Math.floor(this.#clock.monotonicMs() / stepMs) * stepMs + settings.holdMs;
+    const hold = { sequence, position, dueMs };
     const entries = taken.map((member) => member.journalEntry());
     this.#append(plan, ready, entries, settings);
     for (const member of taken) {

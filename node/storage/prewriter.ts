@@ -4,7 +4,8 @@
  * (docs/adr/0110). It has no timer when it is idle.
  *
  * This helps small groups. During a stream of large ones, it waits: they would overtake its writes
- * or write the same place again, and they need the bandwidth of the disk.
+ * or write the same place again, and they need the bandwidth of the disk. It also waits while the
+ * journal takes the small appends, whose own file is zeroed.
  */
 import type { Clock, Timer } from '../../base/system/clock.ts';
 import { isWalrusError } from '../../base/errors.ts';
@@ -33,7 +34,7 @@ export interface PrewriterOptions {
   readonly clock: Clock;
   /** Bytes that are accepted but not durable. */
   readonly pendingBytes: () => number;
-  /** When a sync last served many replicas and bytes, which then share its cost. */
+  /** When a sync last served many replicas and bytes, or journaled ones. */
   readonly sharedSyncMs: () => number;
   /** The zeros come before the writes of any append that takes their chunk meanwhile. */
   readonly addTask: (task: CommitTask) => void;
