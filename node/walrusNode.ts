@@ -407,6 +407,10 @@ export class WalrusNode {
         const node = metadata.state.nodes.get(to.nodeId);
         if (node) this.#sender.sendAppend(node.peerAddress, header, batches, onReleased);
       },
+      sendNotice: (to, notice) => {
+        const node = metadata.state.nodes.get(to.nodeId);
+        if (node) this.#sender.sendNotice(node.peerAddress, notice);
+      },
       sendOpen: (to, open) => {
         const node = metadata.state.nodes.get(to.nodeId);
         if (node) this.#bundler.send(node.peerAddress, [encodeOpen(open)]);

@@ -102,6 +102,8 @@ export const FEATURES = {
   spreadCoordinators: 8,
   /** Nodes report the load of their partitions. */
   loadReports: 8,
+  /** A leader confirms a high watermark to a follower with readers, without a request. */
+  commitNotices: 8,
 } as const;
 
 export type Feature = keyof typeof FEATURES;

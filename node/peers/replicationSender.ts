@@ -5,7 +5,7 @@
 import type { PeerTransport } from '../../base/system/network.ts';
 import { KIB } from '../../base/units.ts';
 import { encodeAppendAck, encodeAppendHeader } from '../../protocol/peer/append.ts';
-import type { AppendAck, AppendHeader } from '../../protocol/peer/append.ts';
+import type { AppendAck, AppendHeader, CommitNotice } from '../../protocol/peer/append.ts';
 import { TABLE_ROWS_MAX, TableWriter, type TableType } from '../../protocol/peer/table.ts';
 
 /**
@@ -75,6 +75,11 @@ export class ReplicationSender {
     // Release 0.1.0 does not know UNREAD, and the next two hold batches back for it.
     const status = ack.status === 'UNREAD' ? 'OK' : ack.status;
     this.#options.bundler.send(address, [encodeAppendAck({ ...ack, status })]);
+  }
+
+  /** The caller has checked the feature level. */
+  sendNotice(address: string, notice: Omit<CommitNotice, 'type'>): void {
+    this.#tableFor('CommitNotice', address, notice.diskId, 0).writer.addNotice(notice);
   }
 
   /** Returns a table with room for one more row, after sending a full one. */

@@ -7,7 +7,7 @@ import type { Clock } from '../../base/system/clock.ts';
 import { isWalrusError } from '../../base/errors.ts';
 import type { Logger } from '../../base/system/log.ts';
 import type { Offset, SegmentId } from '../../base/units.ts';
-import type { Append, AppendStatus, Open } from '../../protocol/peer/append.ts';
+import type { Append, AppendStatus, CommitNotice, Open } from '../../protocol/peer/append.ts';
 import { splitBatches } from '../../protocol/recordBatch.ts';
 import type { Metadata } from '../state/types.ts';
 import type { StorageEngine } from '../storage/types.ts';
@@ -52,14 +52,15 @@ export class AppendReceiver {
   }
 
   onDurable(hosted: Hosted): void {
+    hosted.durableMs = this.#options.clock.monotonicMs();
     this.#acknowledge(hosted, 'OK');
   }
 
-  /** The leader was told that the high watermark can wait. From now on, it cannot. */
+  /** The leader was told that batches and the high watermark can wait. Now they cannot. */
   noteReader(hosted: Hosted): void {
-    const { unreadCommits, leaderAddress, highWatermark, replica } = hosted;
+    const { unreadCommits, leaderAddress, replica } = hosted;
     hosted.unreadCommits = 0;
-    if (unreadCommits < UNREAD_COMMITS || highWatermark >= replica.tail || replica.damage) return;
+    if (unreadCommits < UNREAD_COMMITS || replica.damage) return;
     if (leaderAddress !== null) this.#respond(leaderAddress, hosted);
   }
 
@@ -125,6 +126,18 @@ export class AppendReceiver {
     }
   }
 
+  /** A notice follows this member's acknowledgement, which dates it on the local clock. */
+  handleNotice(notice: CommitNotice): void {
+    const hosted = this.#admit(notice);
+    if (typeof hosted === 'string') return;
+    const { highWatermark, logEndOffset } = notice;
+    if (highWatermark === hosted.replica.durableTail) {
+      const afterMs = hosted.durableMs;
+      hosted.noticed = { highWatermark, stableOffset: highWatermark, logEndOffset, afterMs };
+    }
+    this.#setCommitted(notice.segmentId, highWatermark);
+  }
+
   /**
    * While data is being written, the callback of the group commit responds. Otherwise, one response
    * for everything is sent at the end of the turn.
@@ -140,7 +153,7 @@ export class AppendReceiver {
   }
 
   /** The replica that a leader's message is for, or the reason why there is none. */
-  #admit(message: Append | Open): Hosted | AppendStatus {
+  #admit(message: Append | CommitNotice | Open): Hosted | AppendStatus {
     if (message.diskId !== this.#diskId) return 'REFUSED';
     const metadata = this.#options.metadata();
     const segment = metadata.segments.get(message.segmentId);

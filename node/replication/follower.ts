@@ -38,6 +38,11 @@ export const HELD_BYTES_MAX = 512 * 1024;
  */
 export const HELD_TURN_BYTES_MAX = 32 * 1024;
 
+/** Up to this much waits for a shared message, so that the member's journal still takes it. */
+const SHARED_BYTES_MAX = 8 * 1024;
+/** After this many such turns, a member gets its batches at once: it may now be the faster one. */
+export const SHARED_TURNS_MAX = 32;
+
 /** What the slowest link and disk that we expect can take in a millisecond. */
 const BYTES_PER_MS_MIN = 16 * 1024;
 /** After this many probes in a row without an answer, a member counts as silent. */
@@ -71,6 +76,8 @@ export class Follower {
   isSpare = false;
   /** The size of the batches that are held back for it. */
   heldBytes = 0;
+  /** Whether they wait for a shared message (spareBatches.ts) once they are committed. */
+  awaitsShared = false;
   /** Its next batches are being loaded from a cold disk. */
   awaitsDisk = false;
   /** When the last message was sent. */
@@ -82,6 +89,7 @@ export class Follower {
    */
   #busyUntilMs = 0;
   #busyRetryMs = BUSY_RETRY.minMs;
+  #sharedTurns = 0;
   #unansweredProbes = 0;
   /** Where the last probe began. */
   #probedFrom = -1;
@@ -137,6 +145,18 @@ export class Follower {
     return canWait;
   }
 
+  /** As `hold`, for a few bytes that nobody on the member waits for. */
+  holdForShared(sizeBytes: number): boolean {
+    this.awaitsShared =
+      !this.hasReaders &&
+      this.state === 'Replicate' &&
+      this.#sharedTurns < SHARED_TURNS_MAX &&
+      this.heldBytes + sizeBytes <= SHARED_BYTES_MAX;
+    this.#sharedTurns = this.awaitsShared ? this.#sharedTurns + 1 : 0;
+    if (this.awaitsShared) this.heldBytes += sizeBytes;
+    return this.awaitsShared;
+  }
+
   /** Records that a message was sent. */
   sent(endOffset: Offset, sizeBytes: number, nowMs: number): void {
     const isFirst = !this.hasOutstanding;
@@ -153,6 +173,7 @@ export class Follower {
     this.committedKnown = ack.highWatermark; // may go back: a member forgets it when it restarts
     this.#unansweredProbes = 0;
     this.hasReaders = ack.status !== 'UNREAD';
+    if (this.hasReaders) this.awaitsShared = false;
     this.#isRefusing = ack.status === 'UNAVAILABLE';
     this.#follow(ack, nowMs);
     // A late answer to an earlier message may know more than the last rewind.

@@ -9,6 +9,14 @@ import { ProducerStates, producerBatchOf } from './producerStates.ts';
 /** A replica counts as unread once its high watermark has moved this often without a reader. */
 export const UNREAD_COMMITS = 8;
 
+/** A partition's end, as its leader has confirmed it at some time after `afterMs`. */
+export interface NoticedEnd {
+  readonly highWatermark: Offset;
+  readonly stableOffset: Offset;
+  readonly logEndOffset: Offset;
+  readonly afterMs: number;
+}
+
 /** A hosted replica, and what is known about it in addition to its bytes. */
 export interface Hosted {
   readonly replica: Replica;
@@ -16,6 +24,11 @@ export interface Hosted {
   producers: ProducerStates | null;
   /** What this node knows to be committed (W5); once sealed, the end. */
   highWatermark: Offset;
+  /** The end that waiting readers were last woken for. A lagging tail limits it. */
+  readableEnd: Offset;
+  /** When `durableTail` last moved. No acknowledgement of it is older. */
+  durableMs: number;
+  noticed: NoticedEnd | null;
   /** The leaders that get an answer when `durableTail` moves. */
   leaderAddress: string | null;
   isAckDue: boolean;
@@ -61,6 +74,9 @@ export class HostedReplicas {
       replica,
       producers,
       highWatermark: replica.baseOffset,
+      readableEnd: replica.baseOffset,
+      durableMs: -Infinity,
+      noticed: null,
       leaderAddress: null,
       isAckDue: false,
       unreadCommits: 0,

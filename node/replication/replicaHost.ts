@@ -28,7 +28,7 @@ import { readSound } from './soundCopy.ts';
 import { AppendReceiver } from './appendReceiver.ts';
 import { HostedReplicas, appendBatch } from './hostedReplicas.ts';
 import { PRODUCER_MEMORY_SHARE, keepWithin } from './producerBudget.ts';
-import type { Hosted } from './hostedReplicas.ts';
+import type { Hosted, NoticedEnd } from './hostedReplicas.ts';
 import type { ReplicaHostOptions } from './appendReceiver.ts';
 
 /** A piece of a segment that is being copied to another disk. */
@@ -125,6 +125,13 @@ export class ReplicaHost {
     return offset(Math.min(bound, hosted.replica.tail));
   }
 
+  /** The present end, if the leader has confirmed it since `sinceMs` without being requested to. */
+  noticedEnd(segmentId: SegmentId, sinceMs: number): NoticedEnd | null {
+    const hosted = this.#replicas.loaded(segmentId);
+    if (!hosted?.noticed || hosted.noticed.afterMs <= sinceMs) return null;
+    return hosted.noticed.highWatermark === hosted.highWatermark ? hosted.noticed : null;
+  }
+
   /** How often records of clients were committed here since the start. */
   get commitCount(): number {
     return this.#commitCount;
@@ -146,10 +153,14 @@ export class ReplicaHost {
   /** @returns whether that is news */
   #commit(segmentId: SegmentId, highWatermark: Offset): boolean {
     const hosted = this.#replicas.find(segmentId);
-    if (hosted === undefined || highWatermark <= hosted.highWatermark) return false;
-    hosted.highWatermark = highWatermark;
+    if (hosted === undefined) return false;
+    const known = offset(Math.max(highWatermark, hosted.highWatermark));
+    const readableEnd = offset(Math.min(known, hosted.replica.tail));
+    if (known === hosted.highWatermark && readableEnd <= hosted.readableEnd) return false;
+    hosted.highWatermark = known;
+    hosted.readableEnd = readableEnd;
     hosted.unreadCommits += 1;
-    this.#onCommitted(segmentId, offset(Math.min(highWatermark, hosted.replica.tail)));
+    this.#onCommitted(segmentId, readableEnd);
     return true;
   }
 

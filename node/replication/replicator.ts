@@ -4,8 +4,8 @@
  * served from the log. Each message also says what is committed; only a member with readers gets
  * that promptly in a message of its own.
  *
- * An acknowledgement needs only W members. While appends stream in, the others get them together
- * after some milliseconds, which saves most of their messages and syncs (docs/adr/0113).
+ * An acknowledgement needs only W members. The others get small batches together, some
+ * milliseconds later, which saves most of their messages and syncs (docs/adr/0113).
  *
  * A member is probed for its tail before anything is sent to it, and after a silence. Its state is
  * in follower.ts.
@@ -16,13 +16,14 @@ import type { BufferPool } from '../../base/binary/bufferPool.ts';
 import type { Clock, Timer } from '../../base/system/clock.ts';
 import { isWalrusError } from '../../base/errors.ts';
 import type { WalrusError } from '../../base/errors.ts';
-import type { Offset } from '../../base/units.ts';
-import type { AppendAck, AppendHeader, Open } from '../../protocol/peer/append.ts';
+import type { NodeId, Offset } from '../../base/units.ts';
+import type { AppendAck, AppendHeader, CommitNotice, Open } from '../../protocol/peer/append.ts';
 import { baseOffsetOf, nextOffsetOf } from '../../protocol/recordBatch.ts';
 import type { ReplicaPlace, SegmentRecord } from '../state/types.ts';
 import { Loading } from '../storage/deviceReads.ts';
 import type { Replica } from '../storage/types.ts';
 import { Follower, HOLD_MS_MAX } from './follower.ts';
+import type { SpareBatches, SpareHolder } from './spareBatches.ts';
 
 /** Bytes of one Append message, unless a single batch is larger. */
 const APPEND_BYTES_MAX = 1024 * 1024;
@@ -39,6 +40,7 @@ export interface ReplicatorOptions {
   readonly isDown?: (place: ReplicaPlace) => boolean;
   /** For batches on their way to the members. */
   readonly buffers: BufferPool;
+  readonly spares: SpareBatches;
   /**
    * Sends to a member. From then on, the batches belong to the transport.
    * @param onReleased - Called at most once, when the transport no longer needs them.
@@ -50,13 +52,16 @@ export interface ReplicatorOptions {
     onReleased?: () => void,
   ): void;
   sendOpen(to: ReplicaPlace, open: Omit<Open, 'type'>): void;
+  sendNotice(to: ReplicaPlace, notice: Omit<CommitNotice, 'type'>): void;
+  /** Whether members understand a CommitNotice, and all that it states is true now. */
+  mayNotify(): boolean;
   /** Of the leader, now. */
   highWatermark(): Offset;
   /** The leader's copy cannot be read. */
   onUnreadable(error: WalrusError): void;
 }
 
-export class Replicator {
+export class Replicator implements SpareHolder {
   /** Every member but the leader. */
   readonly followers: readonly Follower[];
   readonly #options: ReplicatorOptions;
@@ -108,7 +113,27 @@ export class Replicator {
     follower.acknowledged(ack, now);
     if (follower.state === 'Probe' && follower.deadlineMs <= now) this.#probe(follower);
     else if (follower.heldBytes === 0) this.#pump(follower);
-    if (this.#awaitsCommitted(follower)) this.#tickIn(TICK_MS);
+    this.#tellCommitted(follower);
+  }
+
+  /** With batches in flight, more usually follow, and carry the high watermark. */
+  #tellCommitted(follower: Follower): void {
+    if (!this.#awaitsCommitted(follower)) return;
+    const { place, durableTail, nextOffset } = follower;
+    const highWatermark = this.#options.highWatermark();
+    if (durableTail < highWatermark || nextOffset > highWatermark || !this.#options.mayNotify()) {
+      this.#tickIn(TICK_MS);
+      return;
+    }
+    const { segment, replica } = this.#options;
+    follower.committedSent = highWatermark;
+    this.#options.sendNotice(place, {
+      segmentId: segment.segmentId,
+      token: segment.token,
+      diskId: place.diskId,
+      highWatermark,
+      logEndOffset: replica.tail,
+    });
   }
 
   #awaitsCommitted({ hasReaders, committedSent }: Follower): boolean {
@@ -120,7 +145,7 @@ export class Replicator {
     const highWatermark = this.#options.highWatermark();
     for (const follower of this.followers) {
       follower.isSpare = follower.durableTail < highWatermark;
-      if (follower.hasReaders) this.#tickIn(TICK_MS);
+      this.#tellCommitted(follower);
     }
   }
 
@@ -128,6 +153,15 @@ export class Replicator {
   flushToAll(): void {
     this.#flushesToAll = true;
     this.expect();
+  }
+
+  /** As `SpareHolder`. */
+  sendHeld(nodeId: NodeId): void {
+    if (this.#isStopped) return;
+    for (const follower of this.followers) {
+      if (follower.place.nodeId === nodeId && follower.heldBytes > 0) this.#pump(follower);
+    }
+    this.#dropSent();
   }
 
   #tickIn(delayMs: number): void {
@@ -143,8 +177,7 @@ export class Replicator {
     const now = this.#options.clock.monotonicMs();
     let waitMs = Infinity;
     for (const follower of this.followers) {
-      if (follower.state !== 'Replicate' || follower.isAwaitingLarge) continue;
-      if (follower.heldBytes === 0 && !this.#awaitsCommitted(follower)) continue;
+      if (!this.#needsTick(follower)) continue;
       const leftMs = Math.floor(follower.sentMs + TICK_MS - now);
       if (leftMs > 0) waitMs = Math.min(waitMs, leftMs);
       else if (follower.heldBytes > 0) this.#pump(follower);
@@ -152,6 +185,13 @@ export class Replicator {
     }
     this.#dropSent();
     if (waitMs < Infinity) this.#tickIn(waitMs);
+  }
+
+  #needsTick(follower: Follower): boolean {
+    if (follower.state !== 'Replicate' || follower.isAwaitingLarge) return false;
+    if (follower.heldBytes === 0) return this.#awaitsCommitted(follower);
+    // Without a commit by now, a needed member is slow, and this one may take its place.
+    return !follower.awaitsShared || this.#options.highWatermark() < this.#freshFrom;
   }
 
   /** Whether every member that is up has every record, and knows that it is committed. */
@@ -178,7 +218,10 @@ export class Replicator {
     else if (follower.hasOutstanding || follower.durableTail < follower.nextOffset) {
       follower.timedOut();
       this.#probe(follower);
-    } else if (follower.committedKnown < this.#options.highWatermark()) {
+    } else if (
+      follower.heldBytes === 0 &&
+      follower.committedKnown < this.#options.highWatermark()
+    ) {
       this.#sendTo(follower, { endOffset: follower.nextOffset, sizeBytes: 0 }, []);
     }
   }
@@ -192,11 +235,8 @@ export class Replicator {
   /** Sends this turn's batches to the members, or holds them back for those that are spare. */
   #flush(): void {
     if (this.#isStopped) return;
-    const { clock, replica, segment } = this.#options;
-    const now = clock.monotonicMs();
-    // A lone record goes to all members at once, so that the faster ones decide its latency.
-    const isLone = replica.tail - this.#options.highWatermark() <= 1;
-    const mayHold = !this.#flushesToAll && !isLone && segment.ackQuorum > 1;
+    const { replica, segment, spares } = this.#options;
+    const mayHold = !this.#flushesToAll && segment.ackQuorum > 1;
     const freshBytes = this.#freshBytes;
     this.#flushesToAll = false;
     this.#freshBytes = 0;
@@ -205,10 +245,23 @@ export class Replicator {
     for (const follower of this.followers) if (!follower.isSpare) this.#pump(follower);
     for (const follower of this.followers) {
       if (!follower.isSpare) continue;
-      if (mayHold && follower.hold(freshBytes, now)) this.#tickIn(TICK_MS);
+      if (mayHold && this.#hold(follower, freshBytes)) this.#tickIn(TICK_MS);
       else this.#pump(follower);
     }
     this.#dropSent();
+    for (const { place, heldBytes } of this.followers)
+      if (heldBytes === 0) spares.flush(place.nodeId);
+  }
+
+  /** @returns whether a spare member's new batches can wait. */
+  #hold(follower: Follower, sizeBytes: number): boolean {
+    const { clock, replica, spares } = this.#options;
+    if (follower.holdForShared(sizeBytes)) {
+      spares.add(follower.place.nodeId, this);
+      return true;
+    }
+    const isLone = replica.tail - this.#options.highWatermark() <= 1;
+    return !isLone && follower.hold(sizeBytes, clock.monotonicMs());
   }
 
   /** Keeps only the batches that are held back, and those of this turn. */

@@ -11,8 +11,9 @@ import { SimClock, SimProcess } from '../sim/simProcess.ts';
 import type { ReplicaPlace, SegmentRecord } from '../state/types.ts';
 import { Loading } from '../storage/deviceReads.ts';
 import { ProducerStates } from './producerStates.ts';
-import { BUSY_RETRY, HELD_TURN_BYTES_MAX, HOLD_MS_MAX } from './follower.ts';
+import { BUSY_RETRY, HELD_TURN_BYTES_MAX, HOLD_MS_MAX, SHARED_TURNS_MAX } from './follower.ts';
 import { LEADER_TIMER_MS, SEGMENT_ENTRIES_MAX, SegmentLeader } from './segmentLeader.ts';
+import { SPARE_INTERVAL_MS, SpareBatches } from './spareBatches.ts';
 import { FakeReplica } from './testing/fakeReplica.ts';
 
 const TOKEN = '0123456789abcdef0123456789abcdef';
@@ -61,6 +62,9 @@ let node: SimProcess;
 let replica: FakeReplica;
 let leader: SegmentLeader;
 let sent: Sent[];
+let notices: number[][];
+let supportsNotices: boolean;
+let spares: SpareBatches;
 let opened: number[];
 let answers: (number | ErrorCode)[];
 let isLeaseHeld: boolean;
@@ -82,18 +86,25 @@ beforeEach(() => {
   sequence = 0;
   unreleased = [];
   noRoom = null;
+  notices = [];
+  supportsNotices = false;
+  const clock = new SimClock(scheduler, node, { offsetMs: 0 });
+  spares = new SpareBatches(clock);
   leader = new SegmentLeader({
     segment: SEGMENT,
     self: places[0]!,
     replica,
     producers: new ProducerStates(),
-    clock: new SimClock(scheduler, node, { offsetMs: 0 }),
+    clock,
     buffers: new BufferPool({ maxFreeBytes: MIB, spoils: true }),
     sendAppend: (to, header, batches, onReleased) => {
       if (onReleased !== undefined) unreleased.push({ batches, release: onReleased });
       sent.push({ to: to.nodeId, header, offsets: batches.map((batch) => baseOffsetOf(batch)) });
     },
     sendOpen: (to) => opened.push(to.nodeId),
+    sendNotice: (to, { highWatermark }) => notices.push([to.nodeId, highWatermark]),
+    supportsNotices: () => supportsNotices,
+    spares,
     room: { refusal: () => noRoom, explain: (error) => error },
     isLeaseHeld: () => isLeaseHeld,
     onCommitted: () => undefined,
@@ -524,6 +535,44 @@ describe('a member that the last commit did not need', () => {
     expect([answers, leader.followers[1]?.hasOutstanding]).toEqual([[100, 102], false]);
   });
 
+  describe('without readers', () => {
+    const commit = async (): Promise<void> => {
+      append();
+      await pass(0.01);
+      replica.sync();
+      ack(2);
+    };
+    const countToSpare = (): number => sent.filter(({ to }) => to === 3).length;
+    beforeEach(() => ack(3, { status: 'UNREAD' }));
+
+    test.each([
+      ['with the batch of another segment', () => spares.flush(nodeId(3))],
+      ['after an interval', () => pass(SPARE_INTERVAL_MS)],
+      ['once it has a reader', () => ack(3, { tail: offset(102) })],
+    ])('gets a committed batch %s', async (_, action) => {
+      await commit();
+      await pass(2 * HOLD_MS_MAX);
+      expect(news()).toEqual([[2, [102]]]);
+      await action();
+      await pass(HOLD_MS_MAX + 1);
+      expect(news()).toEqual([[3, [102]]]);
+    });
+
+    test('gets a batch soon if it is not committed', async () => {
+      append();
+      await pass(HOLD_MS_MAX + 1);
+      expect(countToSpare()).toBe(1);
+    });
+
+    test('regularly gets a batch at once, in case it has become the faster one', async () => {
+      await pass(2 * HOLD_MS_MAX);
+      for (let count = 0; count < SHARED_TURNS_MAX; count += 1) await commit();
+      expect(countToSpare()).toBe(0);
+      await commit();
+      expect(countToSpare()).toBe(1);
+    });
+  });
+
   test('keeps the bytes that are held back until they are sent', async () => {
     append();
     await pass(0.1);
@@ -534,6 +583,34 @@ describe('a member that the last commit did not need', () => {
     expect(baseOffsetOf(toSpare.batches[0]!)).toBe(102);
     toSpare.release();
     expect(toNeeded.batches[0]![0]).toBe(0xdb); // the pool has it
+  });
+});
+
+describe('a commit notice', () => {
+  beforeEach(async () => {
+    supportsNotices = true;
+    await openMembers();
+    append();
+    await scheduler.run(scheduler.nowMs + 1);
+    replica.sync();
+  });
+
+  test('goes to each member with readers, only after its own acknowledgement', () => {
+    ack(2);
+    expect(notices.splice(0)).toEqual([[2, 102]]);
+    ack(3);
+    expect(notices).toEqual([[3, 102]]);
+  });
+
+  test.each([
+    ['without a lease', () => (isLeaseHeld = false)],
+    ['while the segment closes', () => leader.beginClose(() => undefined)],
+    ['below its feature level', () => (supportsNotices = false)],
+    ['during a transaction', () => (leader.transactions.stableOffset = () => BASE)],
+  ])('is not sent %s', (_, prepare) => {
+    prepare();
+    ack(2);
+    expect([leader.highWatermark, notices]).toEqual([102, []]);
   });
 });
 

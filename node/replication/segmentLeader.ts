@@ -13,6 +13,7 @@
  */
 import { assert } from '../../base/assert.ts';
 import type { SharedBytes } from '../../base/binary/bufferPool.ts';
+import { untilNextMultiple } from '../../base/scheduling/timeGrid.ts';
 import type { Timer } from '../../base/system/clock.ts';
 import { WalrusError, isWalrusError } from '../../base/errors.ts';
 import { offset } from '../../base/units.ts';
@@ -67,7 +68,7 @@ export interface RecordRoom {
 
 export interface SegmentLeaderOptions extends Omit<
   ReplicatorOptions,
-  'highWatermark' | 'onUnreadable'
+  'highWatermark' | 'mayNotify' | 'onUnreadable'
 > {
   readonly producers: ProducerStates;
   readonly room: RecordRoom;
@@ -75,6 +76,7 @@ export interface SegmentLeaderOptions extends Omit<
   readonly unsettled?: Set<SegmentLeader>;
   /** Whether the metadata names this leader and the node's session is fresh at this moment. */
   isLeaseHeld(): boolean;
+  supportsNotices(): boolean;
   /** The high watermark moved. */
   onCommitted(highWatermark: Offset): void;
   /**
@@ -116,6 +118,7 @@ export class SegmentLeader {
     this.#replicator = new Replicator({
       ...options,
       highWatermark: () => this.#highWatermark,
+      mayNotify: () => options.supportsNotices() && this.#isAtStableEnd,
       onUnreadable: (error) => this.#depose(error), // another member must serve
     });
     this.#startTimer();
@@ -137,6 +140,12 @@ export class SegmentLeader {
     if (this.#acknowledgedOffset > this.#highWatermark) return this.segment.ackQuorum;
     if (this.#pending.allButOne.size > 0) return this.followers.length;
     return this.#pending.all.size > 0 ? 1 + this.followers.length : 0;
+  }
+
+  /** Whether the high watermark is both the partition's end and its last stable offset. */
+  get #isAtStableEnd(): boolean {
+    const isStable = this.transactions.stableOffset(this.#highWatermark) === this.#highWatermark;
+    return isStable && this.#state === 'Open' && this.#options.isLeaseHeld();
   }
 
   get transactions(): ProducerStates['transactions'] {
@@ -345,7 +354,9 @@ export class SegmentLeader {
     if (this.#timer !== null || this.#state === 'Ended') return;
     const { clock, unsettled } = this.#options;
     const rounds = Math.ceil((unsettled?.add(this).size ?? 1) / PROMPT_TIMER_COUNT_MAX);
-    this.#timer = clock.setTimer(rounds * LEADER_TIMER_MS, () => {
+    // On a grid, the leaders of a node share one wake-up, and one message to each peer.
+    const delayMs = (rounds - 1) * LEADER_TIMER_MS + untilNextMultiple(clock, LEADER_TIMER_MS);
+    this.#timer = clock.setTimer(delayMs, () => {
       unsettled?.delete(this);
       this.#timer = null;
       if (this.#state === 'Ended' || this.#isSettled) return;

@@ -3,6 +3,7 @@
  */
 import { expect, test } from '@jest/globals';
 import { HOLD_MS_MAX } from '../replication/follower.ts';
+import { SPARE_INTERVAL_MS } from '../replication/spareBatches.ts';
 import { SimClients } from './simClients.ts';
 import { SimCluster } from './simCluster.ts';
 
@@ -23,10 +24,10 @@ async function start() {
   const tails = (): number[] =>
     cluster.machines.map(({ parts }) => parts!.host.replica(segment!.segmentId)!.tail);
   /** Writes two records in each step. @returns the most that a copy has lagged, in ms. */
-  const stream = async (forMs: number): Promise<number> => {
+  const stream = async (forMs: number, valueBytes = 1): Promise<number> => {
     let lagMs = 0;
     for (let atMs = 0; atMs < forMs; atMs += STEP_MS) {
-      for (const value of ['a', 'b']) void writer.ask(`PUT ${TOPIC} ${value}`);
+      for (const value of ['a', 'b']) void writer.ask(`PUT ${TOPIC} ${value.repeat(valueBytes)}`);
       await cluster.run(STEP_MS);
       lagMs = Math.max(lagMs, ((Math.max(...tails()) - Math.min(...tails())) / 2) * STEP_MS);
     }
@@ -38,7 +39,7 @@ async function start() {
 test('the third replica lags by a few milliseconds, and is complete soon after the stream', async () => {
   const { cluster, stream, tails } = await start();
   expect(await stream(300)).toBeLessThanOrEqual(HOLD_MS_MAX + SLACK_MS);
-  await cluster.run(HOLD_MS_MAX + SLACK_MS);
+  await cluster.run(SPARE_INTERVAL_MS + SLACK_MS);
   expect(tails()).toEqual([600, 600, 600]);
 });
 
@@ -49,7 +50,7 @@ test('a follower learns the high watermark late without readers, and promptly wi
   host.onCommitted((_, highWatermark) => (known = highWatermark));
   await stream(100);
   await cluster.run(50);
-  await stream(1);
+  await stream(1, 10_000); // a smaller batch may be held back, and then bring the high watermark
   await cluster.run(50);
   expect(known).toBe(200);
   host.highWatermark(segment); // as a fetch does before it waits

@@ -23,6 +23,9 @@ export function routePeerMessages(
           case 'Append':
             host.receiver.handleAppend(from.address, message);
             break;
+          case 'CommitNotice':
+            host.receiver.handleNotice(message);
+            break;
           case 'Open':
             host.receiver.handleOpen(from.address, message);
             break;

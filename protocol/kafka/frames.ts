@@ -54,8 +54,13 @@ export function encodingOf({ flexibleFrom }: AnyKafkaApi, version: number): Enco
  */
 export function readHeader(frame: Uint8Array): [KafkaHeader, KafkaReader] {
   const reader = new KafkaReader(frame, PLAIN);
-  const numbers = { key: reader.int16(), version: reader.int16(), correlationId: reader.int32() };
-  return [{ ...numbers, clientId: reader.text() ?? '' }, reader];
+  const header = {
+    key: reader.int16(),
+    version: reader.int16(),
+    correlationId: reader.int32(),
+    clientId: reader.text() ?? '',
+  };
+  return [header, reader];
 }
 
 /**

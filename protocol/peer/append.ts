@@ -122,7 +122,16 @@ export interface AppendAck {
   readonly highWatermark: Offset;
 }
 
-export type ReplicationMessage = Append | AppendAck | Open;
+/**
+ * From the leader, and without a response: the member has acknowledged `highWatermark`, which is
+ * now the end of the partition, with no open transaction. It exists only as a row of a table.
+ */
+export interface CommitNotice extends Omit<AppendHeader, 'firstOffset'> {
+  readonly type: 'CommitNotice';
+  readonly logEndOffset: Offset;
+}
+
+export type ReplicationMessage = Append | AppendAck | CommitNotice | Open;
 
 /** The header of an Append; the batches follow as parts of their own, not copied. */
 export function encodeAppendHeader(header: AppendHeader): Uint8Array {

@@ -5,20 +5,20 @@
  * | at | size | field |
  * |---|---|---|
  * | 0 | 1 | message kind = 2 (replication) |
- * | 1 | 1 | type: 4 for Appends, 5 for AppendAcks |
+ * | 1 | 1 | type: 4 for Appends, 5 for AppendAcks, 6 for CommitNotices (level 8) |
  * | 2 | 2 | number of rows u16 |
  * | 4 | 16 | diskId of the member |
  * | 20 | 52 each | the rows |
  * | - | - | the batches of all Appends, in the order of their rows |
  *
- * | at | size | Append | AppendAck |
- * |---|---|---|---|
- * | 0 | 8 | segmentId u64 | the same |
- * | 8 | 16 | leader session token | the same |
- * | 24 | 8 | highWatermark u64 | the same |
- * | 32 | 8 | firstOffset u64 | tail u64 |
- * | 40 | 8 | zeros | durableTail u64 |
- * | 48 | 4 | bytes of its batches u32 | status u32 |
+ * | at | size | Append | AppendAck | CommitNotice |
+ * |---|---|---|---|---|
+ * | 0 | 8 | segmentId u64 | the same | the same |
+ * | 8 | 16 | leader session token | the same | the same |
+ * | 24 | 8 | highWatermark u64 | the same | the same |
+ * | 32 | 8 | firstOffset u64 | tail u64 | logEndOffset u64 |
+ * | 40 | 8 | zeros | durableTail u64 | zeros |
+ * | 48 | 4 | bytes of its batches u32 | status u32 | zeros |
  */
 import { crc32c, portableCrc32c } from '../../base/binary/crc32c.ts';
 import { WalrusError } from '../../base/errors.ts';
@@ -30,13 +30,19 @@ import {
   STATUS_NAMES,
   decodeReplicationMessage,
 } from './append.ts';
-import type { Append, AppendAck, AppendHeader, ReplicationMessage } from './append.ts';
+import type {
+  Append,
+  AppendAck,
+  AppendHeader,
+  CommitNotice,
+  ReplicationMessage,
+} from './append.ts';
 import { idAt, setId } from './idCache.ts';
 
 export const TABLE_ROWS_MAX = 1024;
 const HEADER_BYTES = 20;
 const ROW_BYTES = 52;
-const TYPES = { Append: 4, AppendAck: 5 } as const;
+const TYPES = { Append: 4, AppendAck: 5, CommitNotice: 6 } as const;
 const COLUMN = { SEGMENT: 0, TOKEN: 8, COMMITTED: 24, OFFSET: 32, DURABLE: 40, LAST: 48 } as const;
 
 export type TableType = keyof typeof TYPES;
@@ -53,6 +59,10 @@ export class TableWriter {
 
   addAck(ack: Omit<AppendAck, 'type'>): void {
     this.#addRow(ack, ack.tail, ack.durableTail, APPEND_STATUS[ack.status]);
+  }
+
+  addNotice(notice: Omit<CommitNotice, 'type'>): void {
+    this.#addRow(notice, notice.logEndOffset, 0, 0);
   }
 
   #addRow(
@@ -90,7 +100,9 @@ export class TableWriter {
  */
 export function decodeReplication(message: Uint8Array): ReplicationMessage[] {
   const isAppends = isAppendTable(message);
-  if (!isAppends && message[1] !== TYPES.AppendAck) return [decodeReplicationMessage(message)];
+  const isAcks = message[1] === TYPES.AppendAck;
+  if (!isAppends && !isAcks && message[1] !== TYPES.CommitNotice)
+    return [decodeReplicationMessage(message)];
   const rowsEnd = rowsEndOf(message);
   if (rowsEnd > message.length) throw malformed('it ends within its rows');
   const view = new DataView(message.buffer, message.byteOffset, message.length);
@@ -103,7 +115,7 @@ export function decodeReplication(message: Uint8Array): ReplicationMessage[] {
       end += view.getUint32(at + COLUMN.LAST, true);
       rows.push(appendAt(view, at, diskId, message.subarray(start, end)));
     } else {
-      rows.push(ackAt(view, at, diskId));
+      rows.push(isAcks ? ackAt(view, at, diskId) : noticeAt(view, at, diskId));
     }
   }
   if (end !== message.length)
@@ -135,6 +147,17 @@ function ackAt(view: DataView, at: number, diskId: string): AppendAck {
     tail: u64At(view, at + COLUMN.OFFSET) as Offset,
     durableTail: u64At(view, at + COLUMN.DURABLE) as Offset,
     highWatermark: u64At(view, at + COLUMN.COMMITTED) as Offset,
+  };
+}
+
+function noticeAt(view: DataView, at: number, diskId: string): CommitNotice {
+  return {
+    type: 'CommitNotice',
+    segmentId: segmentIdAt(view, at),
+    token: idAt(view, at + COLUMN.TOKEN),
+    diskId,
+    highWatermark: u64At(view, at + COLUMN.COMMITTED) as Offset,
+    logEndOffset: u64At(view, at + COLUMN.OFFSET) as Offset,
   };
 }
 

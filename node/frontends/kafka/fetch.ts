@@ -5,6 +5,7 @@ import type { Offset } from '../../../base/units.ts';
 import type { FetchResult, FetchedPartition } from '../../../protocol/client/fetch.ts';
 import { KAFKA_ERROR } from '../../../protocol/kafka/errors.ts';
 import type { FetchSpec, PartitionFetch } from '../../log/read/fetchState.ts';
+import { WAIT_MS_MAX } from '../../log/read/fetcher.ts';
 import { failureOf } from './call.ts';
 import type { KafkaCall } from './call.ts';
 import { isUrgent } from './fetchSession.ts';
@@ -29,9 +30,15 @@ export async function fetch(request: FetchRequest, call: KafkaCall): Promise<Fet
   if (typeof session === 'number') return { errorCode: session };
   const { clock } = call.services.context;
   const deadlineMs = clock.monotonicMs() + request.maxWaitMs;
+  const idle = session.allIdle;
+  if (idle !== null) {
+    await idle.wait(Math.min(request.maxWaitMs, WAIT_MS_MAX), call.reservation);
+    if (!idle.isWoken) return { sessionId: session.id };
+  }
   const passed: PassedGaps = new Map();
   // Each further round has at least one idle partition less, or one passed gap more.
-  for (let maxWaitMs = request.maxWaitMs; ; maxWaitMs = deadlineMs - clock.monotonicMs()) {
+  for (;;) {
+    const maxWaitMs = deadlineMs - clock.monotonicMs();
     const passedCount = passed.size;
     const responses = await readDue({ session, passed }, { ...request, maxWaitMs }, call);
     const isEarly =
@@ -72,6 +79,8 @@ async function readDue(
       isCommitted,
       prefersOwnZone: request.rackId === call.services.node.zone,
       wakeUp,
+      needsConfirmedEnd: true,
+      arrivedMs: call.readMs,
     },
     call,
   );
@@ -105,11 +114,7 @@ async function read(
   request: FetchSpec,
   { services, principal, reservation }: KafkaCall,
 ): Promise<readonly FetchResult[]> {
-  const results = await services.fetch.each(
-    principal,
-    { ...request, needsConfirmedEnd: true },
-    reservation,
-  );
+  const results = await services.fetch.each(principal, request, reservation);
   const isEmpty = results.every((each) => isWalrusError(each) || each.batches.length === 0);
   if (isEmpty && results.some((each) => isWalrusError(each) && each.retriable)) {
     const backoffMs = Math.min(request.maxWaitMs, ERROR_BACKOFF_MS);

@@ -16,8 +16,6 @@ export type PartitionResponse = NonNullable<TopicResponse['partitions']>[number]
 
 /** The memory of a partition in a session, without its topic's name. */
 const PARTITION_BYTES = 300;
-/** Until then a partition stays in the fetches: waking it can cost a round trip. */
-const IDLE_AFTER_MS = 250;
 /** How often idle partitions are fetched anyway: a replica that is cut off sees no commits. */
 export const RECHECK_MS = 5000;
 
@@ -32,8 +30,6 @@ export interface SessionPartition {
   /** As last sent; -1 before that, and after an error. */
   highWatermark: number;
   logStartOffset: number;
-  /** When the client last moved it, or was sent anything of it. */
-  changedMs: number;
 }
 
 export class FetchSession {
@@ -49,6 +45,8 @@ export class FetchSession {
   /** Each partition is in one of these two. */
   readonly #active = new Set<SessionPartition>();
   readonly #idle: IdlePartitions<SessionPartition>;
+  /** Idle partitions whose end the next request has to move to. Otherwise they wake up. */
+  readonly #delivered: SessionPartition[] = [];
   #recheckAtMs = 0;
 
   constructor(services: Services, hasTopicIds: boolean) {
@@ -62,6 +60,11 @@ export class FetchSession {
     return this.#idle.isEmpty ? undefined : this.#idle;
   }
 
+  /** All partitions, if none has anything to report; otherwise null. */
+  get allIdle(): IdlePartitions<SessionPartition> | null {
+    return this.#active.size > 0 || this.#idle.isEmpty ? null : this.#idle;
+  }
+
   /** Adds, moves and removes partitions as a request says. */
   update({ topics, forgottenTopicsData, sessionEpoch, minBytes, maxWaitMs }: FetchRequest): void {
     const nowMs = this.#services.context.clock.monotonicMs();
@@ -73,12 +76,13 @@ export class FetchSession {
     this.#activateWoken();
     for (const topic of topics) {
       for (const { partition, fetchOffset, partitionMaxBytes } of topic.partitions) {
-        const entry = this.#activate(this.#keyOf(topic), partition);
+        const entry = this.#findOrAdd(this.#keyOf(topic), partition);
         entry.fetchOffset = fetchOffset;
         entry.maxBytes = partitionMaxBytes;
-        entry.changedMs = nowMs;
+        this.#activateUnlessAtEnd(entry);
       }
     }
+    for (const entry of this.#delivered.splice(0)) this.#activateUnlessAtEnd(entry);
     for (const topic of sessionEpoch > 0 ? forgottenTopicsData : []) {
       for (const partition of topic.partitions) this.#forget(this.#keyOf(topic), partition);
     }
@@ -99,16 +103,13 @@ export class FetchSession {
 
   /** Builds the response from what is new to the client. */
   respond(responses: ReadonlyMap<SessionPartition, PartitionResponse>): FetchResponse {
-    const nowMs = this.#services.context.clock.monotonicMs();
     const topics = new Map<string, PartitionResponse[]>();
     responses.forEach((response, entry) => {
-      if (!isNews(response, entry)) {
-        if (nowMs - entry.changedMs >= IDLE_AFTER_MS) this.#tryIdle(entry);
-        return;
-      }
+      const hasNews = isNews(response, entry);
       entry.highWatermark = response.highWatermark ?? -1;
       entry.logStartOffset = response.logStartOffset ?? -1;
-      entry.changedMs = nowMs;
+      if (response.preferredReadReplica === -1) this.#tryIdle(entry);
+      if (!hasNews) return;
       const partitions = topics.get(entry.topicKey) ?? [];
       if (partitions.push(response) === 1) topics.set(entry.topicKey, partitions);
     });
@@ -134,7 +135,7 @@ export class FetchSession {
     for (const entry of this.#idle.takeWoken()) this.#active.add(entry);
   }
 
-  #activate(topicKey: string, partition: number): SessionPartition {
+  #findOrAdd(topicKey: string, partition: number): SessionPartition {
     let partitions = this.#topics.get(topicKey);
     if (partitions === undefined)
       this.#topics.set(topicKey, (partitions = new Map<number, SessionPartition>()));
@@ -148,21 +149,29 @@ export class FetchSession {
         maxBytes: 0,
         highWatermark: -1,
         logStartOffset: -1,
-        changedMs: 0,
       };
       partitions.set(partition, entry);
+      this.#active.add(entry);
       this.sizeBytes += PARTITION_BYTES + topicKey.length;
     }
-    if (entry.topic !== undefined && !this.#active.has(entry))
-      this.#idle.delete({ topic: entry.topic, partition });
-    this.#active.add(entry);
     return entry;
+  }
+
+  #activateUnlessAtEnd(entry: SessionPartition): void {
+    if (entry.fetchOffset === entry.highWatermark || this.#active.has(entry)) return;
+    this.#remove(entry);
+    this.#active.add(entry);
+  }
+
+  #remove(entry: SessionPartition): void {
+    const { topic, partition } = entry;
+    if (!this.#active.delete(entry) && topic !== undefined) this.#idle.delete({ topic, partition });
   }
 
   #forget(topicKey: string, partition: number): void {
     const partitions = this.#topics.get(topicKey);
     if (partitions?.has(partition) !== true) return;
-    this.#active.delete(this.#activate(topicKey, partition));
+    this.#remove(this.#findOrAdd(topicKey, partition));
     partitions.delete(partition);
     if (partitions.size === 0) this.#topics.delete(topicKey);
     this.sizeBytes -= PARTITION_BYTES + topicKey.length;
@@ -170,9 +179,10 @@ export class FetchSession {
 
   #tryIdle(entry: SessionPartition): void {
     const { topic, partition, fetchOffset, highWatermark } = entry;
-    if (this.id === 0 || topic === undefined || fetchOffset !== highWatermark) return;
-    const offset = fetchOffset as Offset;
-    if (this.#idle.add({ topic, partition, offset }, entry)) this.#active.delete(entry);
+    if (this.id === 0 || topic === undefined) return;
+    if (!this.#idle.add({ topic, partition, offset: highWatermark as Offset }, entry)) return;
+    this.#active.delete(entry);
+    if (fetchOffset !== highWatermark) this.#delivered.push(entry);
   }
 }
 

@@ -70,6 +70,7 @@ function transactionalPart({ transactionalId, topicData }: Request) {
 /** @returns null for `acks=0`, which has no response. */
 export function produce(request: Request, call: KafkaCall): Promise<Response> {
   const { node, transactions } = call.services;
+  if (request.transactionalId === null) return appendAll(request, call);
   const part = transactionalPart(request);
   if (part === null) return appendAll({ ...request, transactionalId: null }, call);
   if (node.isEnlisted(part, part.names)) return appendAll(request, call);

@@ -28,6 +28,8 @@ export interface FetchSpec extends FetchRequest {
   readonly partitions: readonly PartitionFetch[];
   /** The client takes the high watermark for the end, so a lower bound will not do. */
   readonly needsConfirmedEnd?: boolean;
+  /** When the request arrived. A confirmation that the leader has sent since then will do. */
+  readonly arrivedMs?: number;
   /** `read_committed`: no records of open or aborted transactions. */
   readonly isCommitted?: boolean;
   readonly wakeUp?: WakeUp | undefined;

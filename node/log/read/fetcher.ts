@@ -27,10 +27,10 @@ import { FetchForwarder } from './fetchForwarder.ts';
 import { IdlePartitions } from './idlePartitions.ts';
 import { ZoneReads } from './zoneReads.ts';
 import { LocalFetcher } from './localFetcher.ts';
-import { mayWait, waitForProgress, whenLoaded } from './longPoll.ts';
+import { LongPoll, mayWait, whenLoaded } from './longPoll.ts';
 
 /** Caps the `maxWaitMs` of a request. */
-const WAIT_MS_MAX = 60_000;
+export const WAIT_MS_MAX = 60_000;
 /** The wait for a leader where the client can do without a confirmed high watermark. */
 const CONFIRM_MS_MAX = 500;
 /** How long a fetch without any record waits for the object store, whatever its `maxWaitMs`. */
@@ -48,6 +48,7 @@ const PARTITION_COST = 512;
 interface Attempt {
   readonly reservation: Reservation | null;
   readonly memory: ResponseMemory;
+  readonly poll: LongPoll;
   /** When the fetch began. */
   readonly startMs: number;
   readonly maxBytes: number;
@@ -160,6 +161,19 @@ export class Fetcher {
 
   /** @param reservation - null for a peer, which limits its own requests. */
   async #fetch(request: FetchSpec, reservation: Reservation | null): Promise<FetchResponse> {
+    const poll = new LongPoll(this.#services, request);
+    try {
+      return await this.#poll(request, reservation, poll);
+    } finally {
+      poll.close();
+    }
+  }
+
+  async #poll(
+    request: FetchSpec,
+    reservation: Reservation | null,
+    poll: LongPoll,
+  ): Promise<FetchResponse> {
     const { clock, turns } = this.#services.context;
     const startMs = clock.monotonicMs();
     const memory = reservation?.memory ?? unlimitedMemory();
@@ -174,7 +188,7 @@ export class Fetcher {
       if (isClosed(reservation)) return NO_RESPONSE;
       memory.queuedMs += clock.monotonicMs() - queuedMs;
       const maxBytes = Math.min(wantedBytes, memory.shareBytes);
-      const attempt = this.#attempt(request, { reservation, memory, startMs, maxBytes });
+      const attempt = this.#attempt(request, { reservation, memory, poll, startMs, maxBytes });
       const results = attempt instanceof Promise ? await attempt : attempt;
       if (Array.isArray(results)) return { results: results as FetchResult[] };
       memory.shrink(0);
@@ -184,13 +198,13 @@ export class Fetcher {
 
   /** Reads once. @returns the results, or anything else when it is time to read again. */
   #attempt(request: FetchSpec, attempt: Attempt): FetchResult[] | Promise<unknown> | null {
-    const { reservation, memory, startMs, maxBytes } = attempt;
+    const { reservation, memory, poll, startMs, maxBytes } = attempt;
     const { clock, turns } = this.#services.context;
     const waitMs = Math.min(request.maxWaitMs, WAIT_MS_MAX);
     const leftOf = (ms: number): number =>
       mayWait(reservation, request.wakeUp) ? Math.max(0, startMs + ms - clock.monotonicMs()) : 0;
     let leftMs = leftOf(waitMs);
-    const reads = this.#local.readAll(request, maxBytes, reservation);
+    const reads = this.#local.readAll(request, maxBytes, reservation, poll.unchanged);
     const bytes = bytesOf(reads);
     turns.charge(bytes + PARTITION_COST * reads.length);
     const loaded = whenLoaded(clock, reads, startMs);
@@ -208,7 +222,7 @@ export class Fetcher {
     else if (isEnough(results, request.minBytes)) leftMs = 0;
     if (leftMs <= 0) return results;
     discardReads(reservation);
-    return waitForProgress(this.#services, request, { leftMs, reservation });
+    return poll.wait(results, { leftMs, reservation });
   }
 
   /** @returns how many bytes may be read now. Waits while the client has too much unread data. */
@@ -237,12 +251,14 @@ export class Fetcher {
       : await reader.watermarks.confirm(
           partitions,
           needsConfirmedEnd ? leaderWaitMs(context) : CONFIRM_MS_MAX,
+          request.arrivedMs,
         );
     // Spreading would be several times as slow, for every partition of every fetch.
     const confirmed = partitions.map(({ topic, partition, offset, maxBytes = Infinity }, at) => {
       return { topic, partition, offset, maxBytes, end: ends[at] ?? null };
     });
-    if (request.prefersOwnZone === true) await this.zones.catchUp(confirmed);
+    if (request.prefersOwnZone === true && confirmed.some((each) => this.zones.isTrailing(each)))
+      await this.zones.catchUp(confirmed);
     return {
       ...request,
       maxWaitMs: Math.max(0, request.maxWaitMs - (context.clock.monotonicMs() - startMs)),

@@ -18,6 +18,7 @@ import { nextBaseOffset, partitionRecord, unsealedSegment } from '../../state/qu
 import type { PartitionRecord, SegmentRecord } from '../../state/types.ts';
 import type { ServerContext } from '../../start/serverContext.ts';
 import type { PartitionName, Router } from '../router.ts';
+import { SharedConfirmations } from './sharedConfirmations.ts';
 
 /** The longest wait for a leader. Every client waits longer for its response. */
 const LEADER_WAIT_MS = 1500;
@@ -42,6 +43,8 @@ export interface PartitionEnd {
   readonly logEndOffset: Offset | null;
 }
 
+type LeaderEnd = PartitionEnd & { readonly isLast: boolean };
+
 /** The time in which the leader of a segment has confirmed nothing. */
 interface Outage {
   readonly segmentId: SegmentId;
@@ -62,12 +65,16 @@ interface Attempt {
 export class HighWatermarks {
   readonly #context: ServerContext;
   readonly #router: Router;
+  readonly #confirmations: SharedConfirmations<SegmentRecord, LeaderEnd>;
   readonly #highest = new WeakMap<PartitionRecord, Offset>();
   readonly #outages = new WeakMap<PartitionRecord, Outage>();
 
   constructor(context: ServerContext, router: Router) {
     this.#context = context;
     this.#router = router;
+    this.#confirmations = new SharedConfirmations(context.clock, (address, segments, timeoutMs) =>
+      this.#request(address, segments, timeoutMs),
+    );
     const endsOf = ({ segmentIds }: { readonly segmentIds: readonly SegmentId[] }) => ({
       ends: segmentIds.map((id) => this.#endOf(router.metadata.segments.get(id))),
     });
@@ -96,30 +103,42 @@ export class HighWatermarks {
     return this.#context.clock.monotonicMs() - sinceMs >= OFFLINE_AFTER_MS;
   }
 
-  /** @returns the end of each partition; null if it does not exist or has no leader in time. */
+  /**
+   * @param sinceMs - When the client's request arrived. The ends cover what was committed by then.
+   * @returns the end of each partition; null if it does not exist or has no leader in time.
+   */
   async confirm(
     names: readonly PartitionName[],
     timeoutMs: number,
+    sinceMs = Infinity,
   ): Promise<(PartitionEnd | null)[]> {
-    const queries = names.map((name): Query => ({ name, end: this.asLeader(name) }));
+    const queries = names.map((name): Query => ({ name, end: this.#confirmHere(name, sinceMs) }));
     const pending = queries.filter((query) => this.#isPending(query));
     if (pending.length > 0) {
       const recentMs = this.#context.clock.monotonicMs() - FULL_WAIT_INTERVAL_MS;
       const isFailing = ({ name }: Query): boolean =>
         (this.#outageOf(name)?.waitedAtMs ?? -Infinity) > recentMs;
-      await Promise.all([
-        this.#attempt(pending.filter(isFailing), { isAfterBarrier: false, timeoutMs: PROBE_MS }),
-        this.#retry(
-          pending.filter((query) => !isFailing(query)),
-          timeoutMs,
-        ),
-      ]);
+      const failing = pending.filter(isFailing);
+      const probe =
+        failing.length > 0 &&
+        this.#attempt(failing, { isAfterBarrier: false, timeoutMs: PROBE_MS });
+      const others = this.#retry(
+        pending.filter((query) => !isFailing(query)),
+        timeoutMs,
+      );
+      await (probe === false ? others : Promise.all([probe, others]));
     }
     for (const { name, end } of queries) {
       const record = this.#recordOf(name);
       if (end !== null && record !== undefined) this.#outages.delete(record);
     }
     return queries.map(({ end }) => end);
+  }
+
+  #confirmHere(name: PartitionName, sinceMs: number): PartitionEnd | null {
+    const segment = this.#lastSegment(name);
+    if (segment === undefined) return null;
+    return this.#context.parts.host.noticedEnd(segment.segmentId, sinceMs) ?? this.asLeader(name);
   }
 
   #isPending({ name, end }: Query): boolean {
@@ -156,13 +175,11 @@ export class HighWatermarks {
     });
     const requests = [...Map.groupBy(led, ({ address }) => address)].map(
       async ([address, group]) => {
-        const ends = await this.#request(
-          address,
-          group.map(({ segment }) => segment),
-          timeoutMs,
-        );
-        for (const [index, { query, record }] of group.entries()) {
-          const end = ends[index];
+        const segments = group.map(({ segment }) => segment);
+        const ends =
+          address === null ? null : await this.#confirmations.request(address, segments, timeoutMs);
+        for (const { query, record, segment } of group) {
+          const end = ends === null ? this.#endOf(segment) : ends.get(segment.segmentId);
           // The topic may have been replaced by another one of its name.
           if (record === undefined || record !== this.#recordOf(query.name)) continue;
           if (end === undefined || !(end.isLast || isAfterBarrier)) continue;
@@ -174,13 +191,11 @@ export class HighWatermarks {
     await Promise.all(requests);
   }
 
-  /** @param address - null for this node. */
   async #request(
-    address: string | null,
+    address: string,
     segments: readonly SegmentRecord[],
     timeoutMs: number,
-  ): Promise<readonly ((PartitionEnd & { readonly isLast: boolean }) | undefined)[]> {
-    if (address === null) return segments.map((segment) => this.#endOf(segment));
+  ): Promise<readonly (LeaderEnd | undefined)[]> {
     const { rpc } = this.#context.parts;
     try {
       const segmentIds = segments.map(({ segmentId }) => segmentId);

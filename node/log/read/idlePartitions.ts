@@ -6,6 +6,7 @@ import { isMember, unsealedSegment } from '../../state/queries.ts';
 import type { FetchPartition } from '../../../protocol/client/fetch.ts';
 import type { PartitionName } from '../router.ts';
 import type { FetchServices, WakeUp } from './fetchState.ts';
+import type { Reservation } from './responseBudget.ts';
 
 interface IdleTopic<Item> {
   readonly items: Map<number, Item>;
@@ -33,6 +34,22 @@ export class IdlePartitions<Item> implements WakeUp {
   onWake(listener: () => void): () => void {
     this.#listeners.add(listener);
     return () => void this.#listeners.delete(listener);
+  }
+
+  /** The long poll of a fetch that has only idle partitions. */
+  wait(timeoutMs: number, reservation: Reservation): Promise<void> {
+    if (this.isWoken || !reservation.mayWait) return Promise.resolve();
+    return new Promise((resolve) => {
+      const finish = (): void => {
+        timer.cancel();
+        this.#listeners.delete(finish);
+        unsubscribe();
+        resolve();
+      };
+      const timer = this.#services.context.clock.setTimer(timeoutMs, finish);
+      const unsubscribe = reservation.onWaitsEnd(finish);
+      this.#listeners.add(finish);
+    });
   }
 
   /** @returns false unless a local replica ends at the offset, and so will see more. */

@@ -32,10 +32,16 @@ export class LocalFetcher {
   /**
    * Returns the first batch whatever its size, and further ones while they fit. Each call starts at
    * a different partition, so that none starves.
+   * @param unchanged - Results that still hold, by index.
    */
-  readAll(request: FetchSpec, maxBytes: number, reservation: Reservation | null): PartitionRead[] {
+  readAll(
+    request: FetchSpec,
+    maxBytes: number,
+    reservation: Reservation | null,
+    unchanged: readonly (PartitionRead | undefined)[],
+  ): PartitionRead[] {
     const { partitions } = request;
-    const reads = new Map<number, PartitionRead>();
+    const reads = partitions.map((_, index) => unchanged[index]);
     const first = this.#readCount % Math.max(1, partitions.length);
     this.#readCount += 1;
     let left = maxBytes;
@@ -44,6 +50,7 @@ export class LocalFetcher {
     const untilMs = clock.monotonicMs() + TURN_MS_MAX;
     for (let i = 0; i < partitions.length && left > 0; i += 1) {
       const index = (first + i) % partitions.length;
+      if (reads[index] !== undefined) continue;
       const wanted = partitionAt({ partitions }, index);
       const wantedBytes = Math.min(left, wanted.maxBytes ?? left);
       const read: PartitionRead =
@@ -53,13 +60,12 @@ export class LocalFetcher {
       const bytes = bytesOf([read]);
       // It will be returned when it comes first.
       if (left < maxBytes && bytes > left + EXCESS_BYTES_MAX) break;
-      reads.set(index, read);
+      reads[index] = read;
       left -= bytes;
       if (maxBytes - left >= TURN_BYTES_MIN && clock.monotonicMs() >= untilMs) break;
     }
     return partitions.map(
-      (wanted, index) =>
-        reads.get(index) ?? this.#validate(request, wanted) ?? this.#unread(wanted),
+      (wanted, index) => reads[index] ?? this.#validate(request, wanted) ?? this.#unread(wanted),
     );
   }
 

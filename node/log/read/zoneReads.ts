@@ -70,9 +70,7 @@ export class ZoneReads {
     const deadlineMs = clock.monotonicMs() + CATCH_UP_MS;
     let trailing = partitions;
     for (let leftMs = CATCH_UP_MS; leftMs > 0; leftMs = deadlineMs - clock.monotonicMs()) {
-      trailing = trailing.filter(
-        (each) => isBehind(each, each.offset) && this.#isLocalReplicaBehind(each),
-      );
+      trailing = trailing.filter((each) => this.isTrailing(each));
       if (trailing.length === 0) return;
       await waitForProgress(
         this.#services,
@@ -80,6 +78,11 @@ export class ZoneReads {
         { leftMs, reservation: null },
       );
     }
+  }
+
+  /** Whether `catchUp` would wait for a partition. */
+  isTrailing(wanted: PartitionFetch): boolean {
+    return isBehind(wanted, wanted.offset) && this.#isLocalReplicaBehind(wanted);
   }
 
   #isLocalReplicaBehind({ topic, partition, offset }: PartitionFetch): boolean {

@@ -5,6 +5,7 @@
  * Invariant: a SegmentLeader exists only for a segment whose record names this disk and this boot
  * (W1), and at most one per partition accepts appends.
  */
+import { supports } from '../../../base/cluster/features.ts';
 import { BatchingClock } from '../../../base/scheduling/batchingClock.ts';
 import { sleep } from '../../../base/system/clock.ts';
 import { WalrusError, isWalrusError } from '../../../base/errors.ts';
@@ -22,6 +23,7 @@ import type { MetadataChange } from '../../state/change.ts';
 import { isLeader, isUnsealed, segmentsLedBy, unsealedSegment } from '../../state/queries.ts';
 import type { SegmentRecord } from '../../state/types.ts';
 import { LeaderReport } from './leaderReport.ts';
+import { SpareBatches } from '../../replication/spareBatches.ts';
 import { cleanUpProducers } from './producerCleanup.ts';
 import { ProducerLoader } from './producerLoader.ts';
 import type { DiskSpace } from '../diskSpace.ts';
@@ -42,7 +44,7 @@ const OPEN_RETRY_MS = 100;
 
 export interface SegmentManagerOptions extends Pick<
   SegmentLeaderOptions,
-  'self' | 'clock' | 'buffers' | 'sendAppend' | 'sendOpen'
+  'self' | 'clock' | 'buffers' | 'sendAppend' | 'sendNotice' | 'sendOpen'
 > {
   readonly bootEpoch: number;
   readonly logger: Logger;
@@ -67,11 +69,13 @@ export class SegmentManager implements SegmentAppender {
   readonly #closer: SegmentCloser;
   readonly #disks: MemberDisks;
   readonly #leaderClock: BatchingClock;
+  readonly #spares: SpareBatches;
   #isStopped = false;
 
   constructor(options: SegmentManagerOptions) {
     this.#options = options;
     this.#leaderClock = new BatchingClock(options.clock);
+    this.#spares = new SpareBatches(this.#leaderClock);
     this.#report = new LeaderReport(options.clock);
     this.#disks = new MemberDisks({ ...options, leaders: () => this.leaders() });
     this.producers = new ProducerLoader(options);
@@ -328,6 +332,9 @@ export class SegmentManager implements SegmentAppender {
       sendAppend: (to, header, batches, onReleased) =>
         this.#options.sendAppend(to, header, batches, onReleased),
       sendOpen: (to, open) => this.#options.sendOpen(to, open),
+      sendNotice: (to, notice) => this.#options.sendNotice(to, notice),
+      supportsNotices: () => supports(metadata.state, 'commitNotices'),
+      spares: this.#spares,
       unsettled: this.#unsettled,
       isDown: ({ nodeId }) => !session.aliveNodeIds.has(nodeId),
       room: this.#disks.roomOf(segment),

@@ -48,9 +48,33 @@ export const READING_BUGS: readonly PlantedBug[] = [
     changes: [
       {
         file: 'node/log/read/highWatermarks.ts',
-        find: 'end: this.asLeader(name) }',
+        find: 'end: this.#confirmHere(name, sinceMs) }',
         replace: 'end: { highWatermark: this.known(name), logEndOffset: null } }',
       },
+    ],
+  },
+  {
+    name: 'JoinsConfirmationInFlight',
+    rule: 'end',
+    what: 'a fetch shares a request for the high watermark that was sent before it arrived',
+    foundBy: ['HighWatermark'],
+    seeds: 60,
+    changes: [
+      {
+        file: 'node/log/read/sharedConfirmations.ts',
+        find: 'return this.#joinNext(address, segments, timeoutMs);',
+        replace: 'return timeoutMs > 0 ? inFlight : this.#joinNext(address, segments, timeoutMs);',
+      },
+    ],
+  },
+  {
+    name: 'OldNoticeConfirms',
+    rule: 'end',
+    what: "a follower takes its leader's notice from before a fetch for a confirmation",
+    foundBy: ['HighWatermark'],
+    seeds: 30,
+    changes: [
+      { file: HOST, find: 'hosted.noticed.afterMs <= sinceMs', replace: 'sinceMs === Infinity' },
     ],
   },
   {
