@@ -281,7 +281,7 @@ export class Controller {
       this.mover.pass(candidates);
     }
     this.facts.pass(metadata);
-    this.disks.pass(metadata);
+    this.disks.pass(metadata, this.#balancer.busyIds);
     this.#census.pass();
     const raise = this.levels.next();
     if (raise !== null) this.#proposeQuietly(raise);

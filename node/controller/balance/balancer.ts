@@ -84,6 +84,11 @@ export class Balancer {
     this.#state = options.mode === 'off' ? 'Off' : 'Learning';
   }
 
+  /** The nodes whose event loops have no capacity to spare. */
+  get busyIds(): readonly NodeId[] {
+    return this.#listBusy(SPARE_PERCENT_MAX);
+  }
+
   describe(): ClusterLoad {
     const loads = describeLoads(this.#options.metadata.state, this.#poll.history);
     return { state: this.#state, ...loads, moves: this.#finished };
@@ -175,7 +180,7 @@ export class Balancer {
       ({ isLeaving, isEvacuating, diskRank }) => isLeaving || isEvacuating === true || diskRank > 0,
     );
     if (isUrgent || this.#options.isSpreading()) return [];
-    const busyIds = this.#listBusy(SPARE_PERCENT_MAX);
+    const { busyIds } = this;
     const busy = nodes.filter(({ place }) => busyIds.includes(place.nodeId));
     return nodes.filter((node) => busy.some(({ zone }) => zone === node.zone));
   }

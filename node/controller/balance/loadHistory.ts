@@ -49,6 +49,7 @@ export class LoadHistory {
   readonly #partitions = new Map<string, PartitionHistory>();
   readonly #nodes = new Map<NodeId, NodeHistory>();
   #weights = new Map<string, Weight>();
+  #nodeLoads = new Map<NodeId, NodeLoad>();
   #sampleCount = 0;
 
   get sampleCount(): number {
@@ -66,8 +67,8 @@ export class LoadHistory {
   }
 
   /** The present load of each node that has reported. */
-  get nodeLoads(): Map<NodeId, NodeLoad> {
-    return new Map([...this.#nodes].map(([id, history]) => [id, averageSamples(history)]));
+  get nodeLoads(): ReadonlyMap<NodeId, NodeLoad> {
+    return this.#nodeLoads;
   }
 
   hasTraffic(key: string): boolean {
@@ -171,6 +172,7 @@ export class LoadHistory {
   #endSample(): void {
     this.#sampleCount += 1;
     this.#weights = new Map();
+    this.#nodeLoads = new Map([...this.#nodes].map(([id, node]) => [id, averageSamples(node)]));
     for (const { fixed } of this.#nodes.values()) fixed.endSample();
     for (const [key, { leader, follower, readersByZone: zones }] of this.#partitions) {
       leader.endSample();

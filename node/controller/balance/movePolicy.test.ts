@@ -81,6 +81,16 @@ test('a small load is balanced if it saturates a node, one move at a time', () =
   expect(model.moves).toMatchObject([{ reason: 'Load' }]);
 });
 
+test('a round before any node has registered leaves the budget intact', () => {
+  const model = new ModelCluster(3, 9);
+  const { nodes } = model;
+  model.nodes = [];
+  model.run(5000, []);
+  model.nodes = nodes;
+  model.run(MINUTE_MS, loadNode(model, 1));
+  expect(model.moves).toHaveLength(2);
+});
+
 test('waits while the target is saturated or balancing is paused', () => {
   const model = new ModelCluster(3, 9);
   const rates = loadNode(model, 1);

@@ -2,6 +2,7 @@
  * Decides when planned moves happen: an imbalance must last, a moved partition rests, and moves by
  * load have a budget. It reads no clock and sends nothing.
  */
+import { assert } from '../../../base/assert.ts';
 import type { BalanceState } from '../../../base/cluster/balancing.ts';
 import { LoadSheet, getLightCores } from './loadSheet.ts';
 import { planByCount, planByLoad, planReturns } from './movePlanner.ts';
@@ -20,6 +21,8 @@ export const REST_MS = 60_000;
 const PLACED_BY_LOAD_MS = 24 * HOUR_MS;
 /** Rollovers cost CPU too, so a busy cluster has one move per round for this many nodes. */
 const STRAINED_NODES_PER_MOVE = 3;
+/** No client has to follow a return, so it costs less. */
+const RETURNS_PER_MOVE = 8;
 /** The budget for an hour, or one move for each partition with traffic if that is more. */
 export const HOURLY_MOVES_PER_NODE = 20;
 
@@ -107,6 +110,8 @@ export class MovePolicy {
    * @param isPaused - Only returns to advertised leaders continue, which complete a restart.
    */
   next(view: BalanceView, nowMs: number, isPaused: boolean): Move[] {
+    // The founder of a cluster leads the metadata before any node is registered.
+    if (view.nodes.length === 0) return [];
     this.#update(view, nowMs);
     const request = {
       ...view,
@@ -118,14 +123,15 @@ export class MovePolicy {
     const costMs = HOUR_MS / hourlyCount;
     this.#refilledMs = Math.max(this.#refilledMs, nowMs);
     const affordable = Math.floor((nowMs + HOUR_MS - this.#refilledMs) / costMs);
+    assert(Number.isFinite(affordable), 'The budget is a number of moves');
     this.#isOverBudget = affordable <= 0;
     const byLoad = this.#load.check(request, nowMs, isPaused || this.#isOverBudget);
     const byCount = this.#count.check(request, nowMs, isPaused);
-    // Each plan assumes that the others move nothing.
-    if (returns.length > 0) return returns;
     const countMax = view.isStrained
       ? Math.ceil(view.nodes.length / STRAINED_NODES_PER_MOVE)
       : Infinity;
+    // Each plan assumes that the others move nothing.
+    if (returns.length > 0) return returns.slice(0, RETURNS_PER_MOVE * countMax);
     const paid = byLoad.slice(0, Math.min(affordable, countMax));
     this.#refilledMs += paid.length * costMs;
     for (const { key } of paid) {

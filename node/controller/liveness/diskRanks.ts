@@ -36,8 +36,8 @@ export class DiskRanks {
     this.#slow.begin();
   }
 
-  /** Compares the disks once. */
-  pass({ nodes }: Metadata): void {
+  /** Compares the disks once. @param busyIds - As for SlowDisks. */
+  pass({ nodes }: Metadata, busyIds: readonly NodeId[] = []): void {
     const syncMs = new Map<NodeId, number>();
     for (const id of nodes.keys()) {
       const ms = this.#facts.of(id)?.syncMs;
@@ -45,7 +45,7 @@ export class DiskRanks {
       const isPaused = this.#options.health.degraded(id)?.symptom === 'Paused';
       if (ms !== undefined && !isPaused) syncMs.set(id, ms);
     }
-    for (const id of this.#slow.note(syncMs, this.#options.clock.monotonicMs())) {
+    for (const id of this.#slow.note(syncMs, this.#options.clock.monotonicMs(), busyIds)) {
       const isSlow = this.#slow.isSlow(id);
       const what = isSlow ? 'the disk of a node has turned slow' : 'a slow disk is fast again';
       this.#options.logger.log(isSlow ? 'warn' : 'info', what, {

@@ -62,3 +62,14 @@ test('a node whose disk turns slow leads nothing any more, and takes part where 
   await scenario.write(20);
   expect(cluster.scheduler.nowMs - movedMs).toBeLessThan(20 * 50);
 });
+
+test.each([
+  [180, []],
+  [2000, [1]],
+])('beside idle nodes, a busy one with syncs of %i ms is compared with busy ones', (ms, slow) => {
+  const disks = new SlowDisks();
+  const syncMs = new Map([ms, 90, 90, 2, 2, 2].map((each, at) => [nodeId(at + 1), each]));
+  const busyIds = [1, 2, 3].map(nodeId);
+  disks.note(syncMs, 0, busyIds);
+  expect(disks.note(syncMs, SLOW_AFTER_MS, busyIds)).toEqual(slow);
+});

@@ -27,13 +27,20 @@ export class SlowDisks {
 
   /**
    * Takes how long a sync takes on each node that has said so.
+   * @param busyIds - A busy event loop sees its syncs end late on any disk, so such a node is
+   *   compared only with others like it, and not with idle ones that have just joined.
    * @returns the nodes that count as something else now.
    */
-  note(syncMs: ReadonlyMap<NodeId, number>, nowMs: number): readonly NodeId[] {
+  note(
+    syncMs: ReadonlyMap<NodeId, number>,
+    nowMs: number,
+    busyIds: readonly NodeId[] = [],
+  ): readonly NodeId[] {
     const changed: NodeId[] = [];
+    const busySyncMs = new Map([...syncMs].filter(([id]) => busyIds.includes(id)));
     for (const id of new Set([...syncMs.keys(), ...this.#slow])) {
       const wasSlow = this.#slow.has(id);
-      if (this.#looksSlow(id, syncMs) === wasSlow) {
+      if (this.#looksSlow(id, busySyncMs.has(id) ? busySyncMs : syncMs) === wasSlow) {
         this.#changingMs.delete(id);
         continue;
       }
