@@ -42,6 +42,7 @@ const SPECIAL: readonly ScenarioKind[] = [
   'hastyUpgrade',
   'journaledWrites',
   'expiredReplicas',
+  'lateConfirmations',
   'directWrites',
   ...(Object.keys(FOCUSED_ON_WORKLOADS) as ScenarioKind[]),
 ];

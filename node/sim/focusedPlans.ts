@@ -124,6 +124,16 @@ export const FOCUSED_BY_KIND: Readonly<Partial<Record<ScenarioKind, Partial<RunP
     recordsPerProducer: 20,
     streams: { ...CALM_STREAMS, resetProbability: 0.02 },
   },
+  lateConfirmations: {
+    nodeCount: 3,
+    isFiveFold: false,
+    partitionsPerTopic: 1,
+    producersPerTopic: 4,
+    paceMs: 40,
+    config: LONG_SEGMENTS,
+    network: { ...CALM_NETWORK, slowProbability: 0.1, slowMs: 100 },
+    endsWithPowerFailure: false,
+  },
   expiredReplicas: {
     retentionMs: 2000,
     recordsPerProducer: 20,

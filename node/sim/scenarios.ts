@@ -166,6 +166,8 @@ export const SCENARIOS = {
   noFaults: () => null,
   /** The same, with retention, which deletes replicas before the final power failure. */
   expiredReplicas: () => null,
+  /** Some messages are late, because of what `--focus` adds to the plan, while records commit. */
+  lateConfirmations: () => null,
   /**
    * A leader of the shared cursor dies, and its successor is one of the nodes that learn late who
    * leads.

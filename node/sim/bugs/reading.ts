@@ -55,6 +55,7 @@ export const READING_BUGS: readonly PlantedBug[] = [
   },
   {
     name: 'JoinsConfirmationInFlight',
+    focus: 'lateConfirmations',
     rule: 'end',
     what: 'a fetch shares a request for the high watermark that was sent before it arrived',
     foundBy: ['HighWatermark'],
@@ -69,6 +70,7 @@ export const READING_BUGS: readonly PlantedBug[] = [
   },
   {
     name: 'OldNoticeConfirms',
+    focus: 'lateConfirmations',
     rule: 'end',
     what: "a follower takes its leader's notice from before a fetch for a confirmation",
     foundBy: ['HighWatermark'],
