@@ -22,15 +22,15 @@ export interface ClusterOptions {
   readonly command: readonly string[];
   /** Settings of every node. */
   readonly settings: readonly string[];
-  /** One more node, which does not belong to the cluster at first. */
-  readonly hasSpare?: boolean;
+  /** Further nodes, which do not belong to the cluster at first. */
+  readonly spareCount?: number;
   /** The data directories of nodes that have their own place for it, by node id. */
   readonly dataDirs?: ReadonlyMap<number, string>;
 }
 
 export class Cluster {
   readonly #places: readonly NodeProcess[];
-  #spare: NodeProcess | null;
+  readonly #spares: NodeProcess[];
   /** Is being decommissioned: it serves until it is empty. */
   leaving: NodeProcess | null = null;
   /** Everything that went wrong with the processes. */
@@ -44,7 +44,7 @@ export class Cluster {
     options: ClusterOptions,
   ) {
     this.#places = parts.places;
-    this.#spare = options.hasSpare === true ? (parts.places.at(-1) ?? null) : null;
+    this.#spares = parts.places.slice(options.nodesCount);
     this.failures = parts.failures;
     this.#client = client;
     this.#settings = options.settings;
@@ -52,8 +52,8 @@ export class Cluster {
 
   /** Starts all nodes and waits until they serve. */
   static async start(options: ClusterOptions): Promise<Cluster> {
-    const { directory, command, dataDirs, hasSpare = false } = options;
-    const placesCount = options.nodesCount + (hasSpare ? 1 : 0);
+    const { directory, command, dataDirs, spareCount = 0 } = options;
+    const placesCount = options.nodesCount + spareCount;
     const logDir = path.join(directory, 'logs');
     fs.mkdirSync(logDir, { recursive: true });
     const ports = await freePorts(PORTS_PER_NODE * placesCount);
@@ -91,7 +91,7 @@ export class Cluster {
 
   /** Those that belong to the cluster. */
   get nodes(): readonly NodeProcess[] {
-    return this.#places.filter((node) => node !== this.#spare);
+    return this.#places.filter((node) => !this.#spares.includes(node));
   }
 
   /** Of all nodes, also of one that does not belong to the cluster now. */
@@ -99,20 +99,19 @@ export class Cluster {
     return this.#places.map((node) => node.clientAddress);
   }
 
-  /** Lets the spare node join with its empty disk. @returns null without one. */
+  /** Lets a spare node join with its empty disk. @returns null without one. */
   async admitSpare(): Promise<NodeProcess | null> {
-    const node = this.#spare;
-    if (node === null) return null;
     const command = this.nodes[0]?.command;
-    this.#spare = null;
+    const node = this.#spares.shift();
+    if (node === undefined) return null;
     this.startNode(node, { command });
     await this.waitUntilReady();
     return node;
   }
 
-  /** Takes a node that has left for the spare one. */
+  /** Makes a node that has left a spare one. */
   retire(node: NodeProcess): void {
-    this.#spare = node;
+    this.#spares.push(node);
   }
 
   /** Starts a node's process. `extra`: settings for this life only; `command`: from now on. */

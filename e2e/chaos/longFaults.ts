@@ -79,7 +79,7 @@ export const decommission: LongFault = async (run, { choice }, meanwhile) => {
 };
 
 /** It may take long, but must continue. @throws {DeadlineError} */
-async function untilLeft(cluster: Cluster, nodeId: number): Promise<void> {
+export async function untilLeft(cluster: Cluster, nodeId: number): Promise<void> {
   let least = Infinity;
   let movedMs = performance.now();
   for (;;) {

@@ -123,7 +123,7 @@ async function main(given: LocalOptions): Promise<boolean> {
       ['--scrub-interval', '2s'], // so that rot is found within the run
       options.scenario === 'soak' ? prepareSoak(directory) : [],
     ].flat(),
-    hasSpare: extras.includes('decommission'),
+    spareCount: Number(extras.includes('decommission')),
     dataDirs: new Map(smallDisk === null ? [] : [[SMALL_DISK_NODE, smallDisk.dataDir]]),
   });
   for (const signal of ['SIGINT', 'SIGTERM'] as const) {

@@ -36,6 +36,7 @@ import { runMirror } from './mirror/run.ts';
 import { runOauth } from './oauth.ts';
 import type { Outcome, Run } from './outcome.ts';
 import { runQueues, workerKindsOf } from './queues.ts';
+import { LIBRARIES, runScale } from './scale/run.ts';
 import { READERS, runShapes } from './shapes.ts';
 import { runStockTools } from './stockTools.ts';
 import type { KafkaSuite } from '../../scripts/ci/kafkaSuites.ts';
@@ -71,6 +72,7 @@ Suites, by default all:
   failover            clients in groups while nodes are killed
   closes              eight producers are sent away at each step of connecting and logging in
   queues              jobs, of which 1 % fail, while workers and nodes are killed
+  scale               default clients, transactions and queues from three nodes to six and back
   shapes              ten clients read compacted logs, a large aborted transaction and holes
   mirror              a migration from Kafka while a worker, a node and the broker are killed
   frameworks          Streams, Connect, Debezium, Flink and MirrorMaker while nodes are killed
@@ -140,6 +142,7 @@ const SUITES: Readonly<Record<string, Suite>> = {
   closes: (run) => withSelected(SENDERS, (all) => runCloses(run, all)),
   queues: (run) =>
     withSelected(workerKindsOf(run.installed), (all) => runQueues(run, all, extent.jobs)),
+  scale: (run) => withSelected(LIBRARIES, (all) => runScale(run, all)),
   shapes: (run) => withSelected(READERS, (all) => runShapes(run, all)),
   mirror: (run) => withSelected([{ name: 'mirror' }], () => runMirror(run)),
   frameworks: (run) => withSelected(TRIALS, (all) => runFrameworks(run, all)),

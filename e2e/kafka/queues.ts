@@ -5,7 +5,7 @@
 import * as path from 'node:path';
 import { messageOf } from '../../base/errors.ts';
 import { type Client, connect } from '../../client/index.ts';
-import { waitFor } from '../../scripts/tools/wait.ts';
+import { pause, waitFor } from '../../scripts/tools/wait.ts';
 import { Cluster } from '../chaos/cluster.ts';
 import { ClientProcess } from './clientProcess.ts';
 import { PROGRAMS } from './groupClients.ts';
@@ -16,6 +16,7 @@ const NODES = 3;
 const PARTITIONS = 3;
 const WORKERS = 3;
 const BAD_EVERY = 100;
+const STEADY_PAUSE_MS = 100;
 const STEP_MS_MAX = 180_000;
 
 /**
@@ -71,7 +72,11 @@ interface Place {
   readonly directory: string;
 }
 
-class QueueTrial {
+function nameJob(index: number): string {
+  return `${index % BAD_EVERY === 0 ? 'bad' : 'good'}-${index}`;
+}
+
+export class QueueTrial {
   readonly #kind: WorkerKind;
   readonly #place: Place;
   readonly #workers: ClientProcess[] = [];
@@ -83,7 +88,39 @@ class QueueTrial {
     this.#place = place;
   }
 
-  async run(jobCount: number): Promise<Outcome> {
+  /** Works off so many jobs while workers and nodes are killed. */
+  run(jobCount: number): Promise<Outcome> {
+    const jobs = Array.from({ length: jobCount }, (_, at) => nameJob(at));
+    return this.#runWith(() => this.#feedAndKill(jobs).then(() => jobs));
+  }
+
+  /** Feeds one worker until it is over. Nothing is killed, so no job may be done twice. */
+  async runSteadily(isOver: () => boolean): Promise<Outcome> {
+    const outcome = await this.#runWith(async () => {
+      const producer = await this.#place.client.producer({ topic: this.#kind.name });
+      const jobs: string[] = [];
+      this.#startWorker();
+      while (!isOver()) {
+        const value = nameJob(jobs.length);
+        jobs.push(value);
+        await producer.send({ key: value, value });
+        await pause(STEADY_PAUSE_MS);
+      }
+      await producer.close();
+      return jobs;
+    });
+    const repeats = this.#runCount > this.#done.size ? ['jobs were done twice'] : [];
+    return { ...outcome, problems: [...outcome.problems, ...repeats] };
+  }
+
+  /** Waits until another job is done. */
+  progress(): Promise<void> {
+    const { size } = this.#done;
+    return this.#until('jobs get done', () => this.#done.size > size);
+  }
+
+  /** @param feed - Starts the workers, and returns the jobs that it has sent. */
+  async #runWith(feed: () => Promise<readonly string[]>): Promise<Outcome> {
     const { name } = this.#kind;
     const { cluster, client } = this.#place;
     const deadLetterTopic = `${name}.dead`;
@@ -100,12 +137,8 @@ class QueueTrial {
     await cluster.insist('configure the queue', (admin) =>
       admin.alterQueue(name, { deadLetterTopic, configs }),
     );
-    const jobs = Array.from(
-      { length: jobCount },
-      (_, at) => `${at % BAD_EVERY === 0 ? 'bad' : 'good'}-${at}`,
-    );
     const startMs = performance.now();
-    await this.#feedAndKill(jobs);
+    const jobs = await feed();
     await this.#until('the queue is empty', async () => {
       const { partitions } = await cluster.insist('describe the queue', (admin) =>
         admin.describeQueue(name),
@@ -160,7 +193,7 @@ class QueueTrial {
     };
     this.#workers.push(
       new ClientProcess(
-        [...command, cluster.addresses.join(), name],
+        [...command, cluster.nodes.map(({ clientAddress }) => clientAddress).join(), name],
         path.join(directory, 'logs', `${name}.log`),
         onDone,
       ),

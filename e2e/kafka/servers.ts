@@ -40,6 +40,8 @@ const KAFKA_SETTINGS = [
 /** How a cluster differs from the usual one. */
 export interface Variant {
   readonly count?: number;
+  /** Nodes of Walrus that may join later. */
+  readonly spareCount?: number;
   readonly settings?: readonly string[];
   readonly autoCreate?: boolean;
   /** Further listeners of Kafka. */
@@ -60,10 +62,11 @@ export interface KafkaBroker {
 export async function startWalrus(
   directory: string,
   segmentRecords: number,
-  { count = NODES, settings = [], autoCreate = true }: Variant = {},
+  { count = NODES, spareCount = 0, settings = [], autoCreate = true }: Variant = {},
 ): Promise<Cluster> {
   const cluster = await Cluster.start({
     nodesCount: count,
+    spareCount,
     directory,
     command: [path.resolve(import.meta.dirname, '../../cli/walrus.mjs'), 'node'],
     settings: [

@@ -7,6 +7,7 @@ export const KAFKA_SUITES = [
   'failover',
   'closes',
   'queues',
+  'scale',
   'shapes',
   'mirror',
   'frameworks',

@@ -11,7 +11,7 @@ import type { Installed } from '../install.ts';
 /** Of each topic. */
 export const PARTITIONS = 2;
 const MODES = ['default', 'acks0', 'idempotent'] as const;
-export type Mode = (typeof MODES)[number];
+export type Mode = (typeof MODES)[number] | 'transactional';
 
 export interface Application {
   readonly name: string;
@@ -24,7 +24,7 @@ export interface Application {
   consume(servers: string, group: string, topics: readonly string[]): string[];
 }
 
-const KCAT_MODES = {
+const KCAT_MODES: Partial<Record<Mode, string[]>> = {
   default: [],
   acks0: ['-X', 'acks=0'],
   idempotent: ['-X', 'enable.idempotence=true'],
@@ -34,7 +34,7 @@ const KCAT: Application = {
   name: 'kcat',
   modes: MODES,
   produce: (servers, topic, mode) =>
-    [['kcat', '-P', '-b', servers, '-t', topic, '-K', '\t'], KCAT_MODES[mode]].flat(),
+    [['kcat', '-P', '-b', servers, '-t', topic, '-K', '\t'], KCAT_MODES[mode] ?? []].flat(),
   consume: (servers, group, topics) =>
     [
       ['kcat', '-G', group, '-b', servers, '-u', '-f', '%t\t%p\t%o\t%k\t%s\n'],
@@ -42,7 +42,8 @@ const KCAT: Application = {
     ].flat(),
 };
 
-function program(name: string, command: readonly string[]): Application {
+/** An application in `programs/defaults`. */
+export function program(name: string, command: readonly string[]): Application {
   return {
     name,
     modes: MODES,

@@ -12,8 +12,8 @@ import { Ledger } from './ledger.ts';
 import type { Anomaly } from './ledger.ts';
 
 const MEMBERS = 2;
-/** Enough for each client's partitioner to use both partitions. */
-const KEYS = 6;
+/** Of each topic. There are enough keys for each client's partitioner to use all partitions. */
+const DEFAULT_SHAPE = { partitions: PARTITIONS, keys: 6 };
 const LOOK_EVERY_MS = 1000;
 /** Producers pause when they are this far ahead of the group, so a slow host gets less load. */
 const PENDING_MAX = 600;
@@ -38,10 +38,15 @@ export class Workload {
   readonly #application: Application;
   readonly #cluster: Cluster;
   readonly #logDir: string;
+  readonly #shape: typeof DEFAULT_SHAPE;
+  /** Leaves out nodes that join later. */
+  readonly #servers: string;
   readonly #streams: readonly Stream[];
   readonly #consumers: ClientProcess[] = [];
 
-  constructor(application: Application, cluster: Cluster, logDir: string) {
+  constructor(application: Application, cluster: Cluster, logDir: string, shape = DEFAULT_SHAPE) {
+    this.#shape = shape;
+    this.#servers = cluster.nodes.map(({ clientAddress }) => clientAddress).join();
     this.#application = application;
     this.#cluster = cluster;
     this.#logDir = logDir;
@@ -57,10 +62,10 @@ export class Workload {
     const group = this.#application.name;
     const topics = this.#streams.map(({ topic }) => topic);
     for (const name of topics) {
-      const topic = { name, partitions: PARTITIONS, ifNotExists: true };
+      const topic = { name, partitions: this.#shape.partitions, ifNotExists: true };
       await this.#cluster.insist(`create ${name}`, (admin) => admin.createTopic(topic));
     }
-    const command = this.#application.consume(this.#cluster.addresses.join(), group, topics);
+    const command = this.#application.consume(this.#servers, group, topics);
     for (let member = 1; member <= MEMBERS; member += 1) {
       const logFile = path.join(this.#logDir, `${group}-consumer-${member}.log`);
       this.#consumers.push(new ClientProcess(command, logFile, (line) => this.#receive(line)));
@@ -95,8 +100,14 @@ export class Workload {
     expectRunning(this.#consumers);
     for (const consumer of this.#consumers) await expectSuccess(consumer, consumer.stop());
     const lags = await this.#cluster.insist('describe', (admin) => admin.listGroupOffsets(name));
-    const behind = lags.filter(({ offset, endOffset }) => offset !== endOffset);
-    const isComplete = behind.length === 0 && lags.length === PARTITIONS * this.#streams.length;
+    // Some clients do not commit past the marker of the last transaction.
+    const behind = lags.filter(
+      ({ topic, offset, endOffset }) =>
+        offset !== endOffset &&
+        !(topic.endsWith('-transactional') && endOffset === (offset ?? 0) + 1),
+    );
+    const isComplete =
+      behind.length === 0 && lags.length === this.#shape.partitions * this.#streams.length;
     return { name: `${name} commits`, problems: isComplete ? [] : [JSON.stringify(lags)] };
   }
 
@@ -139,7 +150,7 @@ export class Workload {
 
   /** @returns the number of rollovers while the producer ran. */
   async #produce({ topic, mode, ledger }: Stream, phase: Phase): Promise<number> {
-    const command = this.#application.produce(this.#cluster.addresses.join(), topic, mode);
+    const command = this.#application.produce(this.#servers, topic, mode);
     if (phase.restartsNodes) command.push(...(this.#application.restartArguments ?? []));
     const before = await this.#segmentsCount(topic);
     const producer = new ClientProcess(
@@ -152,7 +163,7 @@ export class Workload {
       if (ledger.pendingCount >= PENDING_MAX) return;
       fedMs = performance.now();
       const values = Array.from({ length: phase.recordsPerTick }, () => ledger.next());
-      producer.write(values.map((value) => `key-${value % KEYS}\t${value}`).join('\n'));
+      producer.write(values.map((value) => `key-${value % this.#shape.keys}\t${value}`).join('\n'));
     }, phase.tickMs).unref();
     let rolloversCount = 0;
     while (!phase.isOver(rolloversCount)) {

@@ -12,6 +12,8 @@ import org.apache.kafka.common.serialization.StringSerializer;
 
 /** Kafka's own client with default settings. acceptance/applications.ts says how it is called. */
 public class Defaults {
+  private static final int TRANSACTION_RECORDS = 30;
+
   private static volatile boolean isStopping;
 
   public static void main(String[] args) {
@@ -33,12 +35,22 @@ public class Defaults {
   private static void produce(String servers, String topic, String mode) {
     Map<String, Object> configs = new HashMap<>(Map.of("bootstrap.servers", servers));
     if (mode.equals("acks0")) configs.put("acks", "0");
+    boolean isTransactional = mode.equals("transactional");
+    if (isTransactional) configs.put("transactional.id", topic);
     var text = new StringSerializer();
     try (var producer = new KafkaProducer<>(configs, text, text)) {
-      new BufferedReader(new InputStreamReader(System.in)).lines()
+      var records = new BufferedReader(new InputStreamReader(System.in)).lines()
           .map(line -> line.split("\t"))
           .map(fields -> new ProducerRecord<>(topic, fields[0], fields[1]))
-          .forEach(record -> producer.send(record, (metadata, error) -> check(error)));
+          .iterator();
+      if (isTransactional) producer.initTransactions();
+      while (records.hasNext()) {
+        if (isTransactional) producer.beginTransaction();
+        for (int count = 0; count < TRANSACTION_RECORDS && records.hasNext(); count++) {
+          producer.send(records.next(), (metadata, error) -> check(error));
+        }
+        if (isTransactional) producer.commitTransaction();
+      }
     }
   }
 

@@ -6,6 +6,7 @@ import sys
 from confluent_kafka import Consumer, KafkaException, Producer
 
 MODES = {"default": {}, "acks0": {"acks": 0}, "idempotent": {"enable.idempotence": True}}
+TRANSACTION_RECORDS = 30
 
 
 def check(error, _message=None):
@@ -14,11 +15,21 @@ def check(error, _message=None):
 
 
 def produce(servers, topic, mode):
-    producer = Producer({"bootstrap.servers": servers, **MODES[mode]})
-    for line in sys.stdin:
+    is_transactional = mode == "transactional"
+    configs = {"transactional.id": topic} if is_transactional else MODES[mode]
+    producer = Producer({"bootstrap.servers": servers, **configs})
+    if is_transactional:
+        producer.init_transactions()
+        producer.begin_transaction()
+    for count, line in enumerate(sys.stdin, 1):
         key, value = line.rstrip("\n").split("\t")
         producer.produce(topic, value, key, on_delivery=check)
         producer.poll(0)
+        if is_transactional and count % TRANSACTION_RECORDS == 0:
+            producer.commit_transaction()
+            producer.begin_transaction()
+    if is_transactional:
+        producer.commit_transaction()
     producer.flush()
 
 

@@ -11,15 +11,22 @@ const kafka = new Kafka({
 
 /** Given the number of partitions, it sends to one partition at a time. */
 async function produce([topic, mode, partitions]) {
-  const producer = kafka.producer(mode === 'idempotent' ? { idempotent: true } : {});
+  const options = {
+    idempotent: { idempotent: true },
+    transactional: { idempotent: true, transactionalId: topic },
+  };
+  const producer = kafka.producer(options[mode]);
   await producer.connect();
   for await (const lines of inputChunks()) {
     const all = lines.map((line) => line.split('\t')).map(([key, value]) => ({ key, value }));
     if (partitions !== undefined) for (const each of all) each.partition = each.value % partitions;
     const sends = Map.groupBy(all, ({ partition }) => partition);
+    const transaction = mode === 'transactional' ? await producer.transaction() : null;
+    const sender = transaction ?? producer;
     for (const messages of sends.values()) {
-      await producer.send({ topic, messages, ...(mode === 'acks0' ? { acks: 0 } : {}) });
+      await sender.send({ topic, messages, ...(mode === 'acks0' ? { acks: 0 } : {}) });
     }
+    await transaction?.commit();
   }
   await producer.disconnect();
 }
