@@ -27,11 +27,11 @@ interface BenchNode {
 }
 
 export class Cluster {
-  readonly #nodes: readonly BenchNode[];
+  readonly #nodes: BenchNode[];
   readonly #directory: string;
   readonly client: Client;
 
-  private constructor(nodes: readonly BenchNode[], directory: string, client: Client) {
+  private constructor(nodes: BenchNode[], directory: string, client: Client) {
     this.#nodes = nodes;
     this.#directory = directory;
     this.client = client;
@@ -108,6 +108,18 @@ export class Cluster {
     const args = isCreator || join === '' ? node.args : [...node.args, '--join', join];
     node.process = startNode('cli/walrus.mjs', args, ['ignore', log, log], node.runtime);
     fs.closeSync(log);
+  }
+
+  /** Starts further nodes with default settings, and waits until they serve. */
+  async addNodes(count: number): Promise<void> {
+    const ports = await freePorts(3 * count);
+    const place = { directory: this.#directory, settings: [], runtime: {} };
+    while (ports.length > 0) {
+      const id = this.#nodes.length + 1;
+      this.#nodes.push(describeNode({ ...place, id, ports: ports.splice(0, 3) }));
+      this.startNode(id);
+    }
+    for (const id of this.ids) await this.untilReady(id);
   }
 
   /** Waits until the node says that it serves. */

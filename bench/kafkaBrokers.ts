@@ -56,9 +56,15 @@ export class KafkaBrokers {
   readonly driver: KafkaDriver;
   readonly #directory: string;
   readonly #brokers: Broker[] = [];
+  readonly #clusterId = newClusterId();
+  readonly #java: readonly string[];
+  /** Of the first brokers, and then of their controllers. */
+  readonly #ports: readonly number[];
 
-  private constructor(driver: KafkaDriver, directory: string) {
-    this.driver = driver;
+  private constructor(java: readonly string[], directory: string, ports: readonly number[]) {
+    this.driver = new KafkaDriver(java);
+    this.#java = java;
+    this.#ports = ports;
     this.#directory = directory;
   }
 
@@ -70,9 +76,11 @@ export class KafkaBrokers {
   ): Promise<KafkaBrokers> {
     const java = javaWithKafka();
     fs.mkdirSync(directory, { recursive: true });
-    const started = new KafkaBrokers(new KafkaDriver(java), directory);
+    const ports = await freePorts(2 * count);
+    const started = new KafkaBrokers(java, directory, ports);
     try {
-      await started.#startBrokers(java, await freePorts(2 * count), settings);
+      for (const port of ports.slice(0, count)) await started.#startBroker(port, settings);
+      await started.#allServe();
     } catch (error) {
       await started.end();
       throw error;
@@ -115,27 +123,25 @@ export class KafkaBrokers {
     fs.rmSync(this.#directory, { recursive: true });
   }
 
-  async #startBrokers(
-    java: readonly string[],
-    ports: readonly number[],
-    settings: readonly string[],
-  ): Promise<void> {
-    const clusterId = newClusterId();
-    for (const [index, port] of ports.slice(0, ports.length / 2).entries()) {
-      const file = path.join(this.#directory, `broker-${index + 1}.properties`);
-      fs.writeFileSync(file, settingsOf(index, ports, this.#directory) + settings.join('\n'));
-      await this.driver.run('kafka.tools.StorageTool', [
-        'format',
-        '--cluster-id',
-        clusterId,
-        '--config',
-        file,
-      ]);
-      const logFile = file.replace('.properties', '.log');
-      const command = [...java, ...BROKER, 'kafka.Kafka', file];
-      this.#brokers.push(startBroker({ address: `${HOST}:${port}`, command, logFile }));
+  /** Starts further brokers, which are no controllers, and waits until they serve. */
+  async addBrokers(count: number): Promise<void> {
+    for (const port of await freePorts(count)) {
+      const listeners = `listeners=PLAINTEXT://${HOST}:${port}`;
+      await this.#startBroker(port, ['process.roles=broker', listeners, `advertised.${listeners}`]);
     }
     await this.#allServe();
+  }
+
+  /** @param settings - They override the usual ones. */
+  async #startBroker(port: number, settings: readonly string[]): Promise<void> {
+    const index = this.#brokers.length;
+    const file = path.join(this.#directory, `broker-${index + 1}.properties`);
+    fs.writeFileSync(file, settingsOf(index, this.#ports, this.#directory) + settings.join('\n'));
+    const format = ['format', '--cluster-id', this.#clusterId, '--config', file];
+    await this.driver.run('kafka.tools.StorageTool', format);
+    const logFile = file.replace('.properties', '.log');
+    const command = [...this.#java, ...BROKER, 'kafka.Kafka', file];
+    this.#brokers.push(startBroker({ address: `${HOST}:${port}`, command, logFile }));
   }
 
   async #allServe(): Promise<void> {

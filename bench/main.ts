@@ -28,6 +28,7 @@ import { MIRROR_ITEM } from './items/mirror.ts';
 import { MOVE_ITEMS } from './items/moves.ts';
 import { PEER_ITEMS } from './items/peers.ts';
 import { RETENTION_ITEMS } from './items/retention.ts';
+import { ScaleOut } from './items/scaleOut.ts';
 import { SPOOL_ITEMS } from './items/spool.ts';
 import { STREAM_ITEMS } from './items/stream.ts';
 import { TEXT_GET_ITEMS } from './items/textGet.ts';
@@ -64,12 +65,14 @@ const DEFAULT_ITEMS: readonly BenchItem[] = [
   ...TLS_ITEMS,
   ...ACCESS_ITEMS,
 ];
+const SCALE_OUT = new ScaleOut();
 const ITEMS: readonly BenchItem[] = [
   ...DEFAULT_ITEMS,
   ...KAFKA_FEATURE_ITEMS,
   FIRST_RECORD,
   QUEUE_ITEM,
   MIRROR_ITEM,
+  SCALE_OUT,
   ...FLEET_ITEMS,
   ...METADATA_ITEMS,
   ...SPOOL_ITEMS,
@@ -199,6 +202,8 @@ async function run(options: BenchOptions, items: readonly BenchItem[]): Promise<
   );
   if (failures.length > 0) process.exitCode = 1;
   else if (options.writesSpool) writeSpool(ROOT, contests, spoolHeadingOf(before, options));
+  else if (options.writesScaleOut)
+    SCALE_OUT.writeDocuments(`Walrus ${versionOf(ROOT)}, ${machineOf(before)}`);
   if (!options.writesDocuments) return;
   const failed = failures.map((failure) => `Failed: ${failure.split('\n', 1).join('')}`);
   const written = writeDocuments(ROOT, {

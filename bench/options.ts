@@ -10,6 +10,8 @@ export interface BenchOptions {
   readonly writesDocuments: boolean;
   /** The same for the table of the `spool` items. */
   readonly writesSpool: boolean;
+  /** The same for the table and the chart of `kafka-scale-out`. */
+  readonly writesScaleOut: boolean;
   readonly seconds: number;
   readonly rounds: number;
   readonly kills: number;
@@ -27,7 +29,7 @@ export function usage(items: readonly string[]): string {
   --headline           as the first option: beside Kafka, with its Java client; has its own --help
   --only NAME[,NAME]   only these items, or those whose names begin so; default: all but fleet-*, kafka-* and peers-*
   --peers              the items peers-*; writes bench/peers/README.md, unless with --only
-  --no-write           with --peers or --only spool: leaves the documents as they are
+  --no-write           with --peers, spool or kafka-scale-out: leaves the documents as they are
   --seconds N          about how long one leg lasts, default 3
   --rounds N           legs of each side, default 5; 3 for the items peers-*
   --kills N            of the item failover, default 20
@@ -80,6 +82,7 @@ export function parseOptions(argv: readonly string[]): BenchOptions | string {
     peers: values.peers,
     writesDocuments: values.peers && only.length === 0 && !values['no-write'],
     writesSpool: only.join() === 'spool' && !values['no-write'],
+    writesScaleOut: only.join() === 'kafka-scale-out' && !values['no-write'],
     seconds: number('seconds', values.seconds, 0.1, 600),
     rounds: Math.round(number('rounds', values.rounds ?? (isOfPeers ? '3' : '5'), 1, 1000)),
     kills: Math.round(number('kills', values.kills, 1, 1000)),

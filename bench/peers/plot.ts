@@ -43,8 +43,17 @@ export function barChart(title: string, groups: readonly BarGroup[]): string {
       );
     }
   }
-  const size = `width="${WIDTH}" height="${y + MARGIN}"`;
-  return `<svg xmlns="http://www.w3.org/2000/svg" ${size} viewBox="0 0 ${WIDTH} ${y + MARGIN}" role="img">
+  return svgDocument(title, { width: WIDTH, height: y + MARGIN }, shapes);
+}
+
+/** Puts shapes on a background. */
+export function svgDocument(
+  title: string,
+  { width, height }: { readonly width: number; readonly height: number },
+  shapes: readonly string[],
+): string {
+  const size = `width="${width}" height="${height}"`;
+  return `<svg xmlns="http://www.w3.org/2000/svg" ${size} viewBox="0 0 ${width} ${height}" role="img">
 <title>${escaped(title)}</title>
 <style>${STYLE}</style>
 <rect class="back" ${size} rx="6"/>
