@@ -18,8 +18,11 @@ test('a producer and a busy consumer of given partitions follow a new leader in 
   const consumer = await small.wait(small.client().consumer({ topic, partitions: [0] }));
   const records = consumer[Symbol.asyncIterator]();
   const stream = async (durationMs: number): Promise<void> => {
-    for (const endMs = small.nowMs + durationMs; small.nowMs < endMs; await small.run(100))
+    const endMs = small.nowMs + durationMs;
+    while (small.nowMs < endMs) {
       await small.wait(Promise.all([producer.deliver({ value: 'v' }), records.next()]));
+      await small.run(100);
+    }
   };
   const findLeader = (): number => unsealedSegment(small.metadata, topic, 0)!.leader.nodeId;
   await stream(1000);
