@@ -2,12 +2,22 @@
  * The client libraries that follow a redirect without harm. Others are never redirected: on
  * NOT_LEADER_OR_FOLLOWER, kafkajs for example can lose records, and rejoins its group (ADR 0450).
  */
-import type { KafkaCall } from '../call.ts';
+import type { ProducerConnection } from '../../../log/append/handovers.ts';
+import type { Principal } from '../../../security/principal.ts';
+import type { Services } from '../../../services/services.ts';
+
+/** What redirects need of a `KafkaCall`, whose session holds them. */
+export interface RedirectCall {
+  readonly services: Services;
+  readonly principal: Principal;
+  readonly session: ProducerConnection;
+  readonly version: number;
+}
 
 export type ClientLibrary = 'java' | 'franz-go' | 'librdkafka';
 
 /** Recognizes a library by the name and version in its ApiVersions request (KIP-511). */
-export function identifyLibrary({ principal }: KafkaCall): ClientLibrary | null {
+export function identifyLibrary({ principal }: RedirectCall): ClientLibrary | null {
   const { software, id } = principal.client;
   if (software.startsWith('apache-kafka-java ')) return 'java';
   // Older versions send ApiVersions only on their first connection. `kgo` is the default id.

@@ -3,9 +3,8 @@ import type { Offset } from '../../../../base/units.ts';
 import { KAFKA_ERROR } from '../../../../protocol/kafka/errors.ts';
 import type { Tenure } from '../../../log/append/leaderHistory.ts';
 import type { Move } from '../../../log/leaderMoves.ts';
-import type { KafkaCall } from '../call.ts';
 import type { FetchResponse, PartitionResponse, SessionPartition } from '../fetchSession.ts';
-import { identifyLibrary } from './clientLibrary.ts';
+import { type RedirectCall, identifyLibrary } from './clientLibrary.ts';
 
 /** A replica can come and go under one leader, so a consumer in this zone is told again. */
 export const ZONE_REDIRECT_INTERVAL_MS = 60_000;
@@ -23,7 +22,7 @@ export class FetchRedirects {
   apply(
     responses: Map<SessionPartition, PartitionResponse>,
     rackId: string,
-    call: KafkaCall,
+    call: RedirectCall,
   ): Pick<FetchResponse, 'nodeEndpoints'> | null {
     if (identifyLibrary(call) === null) return null;
     const { node, context } = call.services;

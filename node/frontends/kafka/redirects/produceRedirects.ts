@@ -16,8 +16,7 @@ import type { Tenure } from '../../../log/append/leaderHistory.ts';
 import type { Move } from '../../../log/leaderMoves.ts';
 import type { PartitionName } from '../../../log/router.ts';
 import { sequenceAfter } from '../../../replication/producerEntry.ts';
-import type { KafkaCall } from '../call.ts';
-import { identifyLibrary } from './clientLibrary.ts';
+import { type RedirectCall, identifyLibrary } from './clientLibrary.ts';
 
 /** The first version of Produce whose response can name a leader (KIP-951). */
 const FIRST_WITH_LEADER = 10;
@@ -53,7 +52,7 @@ export class ProduceRedirects {
    * Returns the move for which a batch is to be rejected, or null. The batches in flight behind a
    * rejected one are rejected too: they would get a sequence error, which can abort a transaction.
    */
-  findRejection(name: PartitionName, batch: BatchSequence, call: KafkaCall): Move | null {
+  findRejection(name: PartitionName, batch: BatchSequence, call: RedirectCall): Move | null {
     const move = call.services.node.moves.find(name);
     if (move === null || identifyLibrary(call) === null || readsAnnouncements(call)) return null;
     const previous = this.#rejected.get(move.tenure);
@@ -66,7 +65,11 @@ export class ProduceRedirects {
    * Returns the move to announce with an acknowledgement, or null. The producer must have been here
    * for a while: a node that it has only just left would take it back without a flush (O7).
    */
-  findAnnouncement(name: PartitionName, batch: BatchSequence | null, call: KafkaCall): Move | null {
+  findAnnouncement(
+    name: PartitionName,
+    batch: BatchSequence | null,
+    call: RedirectCall,
+  ): Move | null {
     const { node, context } = call.services;
     const move = node.moves.find(name);
     if (move === null || !readsAnnouncements(call)) return null;
@@ -82,7 +85,7 @@ export class ProduceRedirects {
    * with batches in flight, so one can overtake another that is being forwarded. If Java sees that
    * one acknowledged before the error, it concludes that records are lost.
    */
-  excusesGap(name: PartitionName, batch: BatchSequence, call: KafkaCall): boolean {
+  excusesGap(name: PartitionName, batch: BatchSequence, call: RedirectCall): boolean {
     const tenure = call.services.node.moves.findRecentTenure(name);
     if (tenure === null || identifyLibrary(call) !== 'java') return false;
     const highest = this.#excused.get(tenure);
@@ -93,7 +96,7 @@ export class ProduceRedirects {
   }
 }
 
-function readsAnnouncements(call: KafkaCall): boolean {
+function readsAnnouncements(call: RedirectCall): boolean {
   return call.version >= FIRST_WITH_LEADER && identifyLibrary(call) === 'librdkafka';
 }
 
