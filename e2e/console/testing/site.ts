@@ -40,7 +40,7 @@ export class Site {
       cleanups.push(() => this.#browser.close());
       this.cluster = await Cluster.start({
         nodesCount: 3,
-        hasSpare,
+        spareCount: Number(hasSpare),
         directory,
         command: [path.resolve('cli/walrus.mjs'), 'node'],
         settings: ['--http-api', ...(await settingsOf(directory))],
