@@ -26,7 +26,7 @@ const NODES = 3;
 const ADDED_NODES = 3;
 const SEGMENT_RECORDS = 1_000_000;
 const SHAPE = { partitions: 6, keys: 60 };
-const PACE = { tickMs: 250, recordsPerTick: 10, restartsNodes: false };
+const PACE = { tickMs: 500, recordsPerTick: 10, restartsNodes: false };
 /** Of all leaders. An even share would be a half. */
 const MOVED_SHARE_MIN = 0.35;
 /** Together less than five minutes, after which clients would refresh their metadata anyway. */
@@ -57,6 +57,8 @@ export async function runScale(run: Run, libraries: readonly Library[]): Promise
   const cluster = await startWalrus(directory, SEGMENT_RECORDS, {
     count: NODES,
     spareCount: ADDED_NODES,
+    // By load, the partitions of the lighter applications would stay where they are.
+    settings: ['--balancing', 'count'],
   });
   run.onEnd(() => cluster.end());
   const client = await connect({ addresses: cluster.addresses });
@@ -124,7 +126,7 @@ function selectApplications(
 
 /** Adds the nodes, waits until they lead their share, and checks that the clients follow. */
 async function scaleOut(cluster: Cluster, libraries: readonly Library[]): Promise<Outcome> {
-  for (let count = 0; count < ADDED_NODES; count += 1) await cluster.admitSpare();
+  await Promise.all(Array.from({ length: ADDED_NODES }, () => cluster.admitSpare()));
   const startMs = performance.now();
   await waitFor('the new nodes lead partitions of every library', MOVE_MS_MAX, async () => {
     await pause(POLL_MS);

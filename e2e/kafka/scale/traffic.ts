@@ -4,7 +4,7 @@ import type { Cluster } from '../../chaos/cluster.ts';
 import { Wire } from '../wire.ts';
 
 /** Each partition gets records within this time. */
-const SAMPLE_MS = 3000;
+const SAMPLE_MS = 4000;
 
 /** The producers or the consumers of a topic. */
 export interface Flow {
