@@ -1,4 +1,4 @@
-/** What counted work costs an event loop, by the node's role. ADR 0460 has the measurements. */
+/** What counted work costs an event loop, by role: a rough fit to docs/benchmarks.md. */
 import type { Work } from '../../protocol/peer/load.ts';
 
 export const ROLES = ['leader', 'follower', 'reader', 'forwarding'] as const;

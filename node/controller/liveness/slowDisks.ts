@@ -27,7 +27,7 @@ export class SlowDisks {
 
   /**
    * Takes how long a sync takes on each node that has said so.
-   * @param busyIds - A busy event loop sees its syncs end late on any disk, so such a node is
+   * @param busyIds - A node that is short of CPU sees its syncs end late on any disk, so it is
    *   compared only with others like it, and not with idle ones that have just joined.
    * @returns the nodes that count as something else now.
    */

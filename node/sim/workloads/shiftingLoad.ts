@@ -46,7 +46,8 @@ export async function runShiftingLoad(world: BankWorld): Promise<void> {
   await checkCalm(cluster, WATCHED_MS, 'a spike');
   load(writers.partitions, RATES.even);
   await checkCalm(cluster, WATCHED_MS, 'an even load');
-  for (let hot: number[] = [], shift = 0; shift < 2; shift += 1) {
+  let hot: number[] = [];
+  for (let shift = 0; shift < 2; shift += 1) {
     hot = chooseHot(hot);
     load(hot, RATES.hot);
     await cluster.run(APART_MS_MAX);
@@ -54,7 +55,9 @@ export async function runShiftingLoad(world: BankWorld): Promise<void> {
     if (sharing.length > 1)
       throw new Violation('LoadSpread', `the hot partitions ${sharing.join()} share a leader`);
   }
-  await checkCalm(cluster, WATCHED_MS, 'a load that is as even as possible');
+  load(hot.slice(0, 1), RATES.hot);
+  await cluster.run(WATCHED_MS / 2);
+  await checkCalm(cluster, WATCHED_MS, 'a single hot partition');
   const [problem] = writers.problems;
   if (problem !== undefined) throw new Violation('HandoverUnnoticed', problem);
 }
