@@ -30,7 +30,7 @@ export const LOAD_GAUGES: readonly GaugeSpec[] = [
     name: 'walrus_cluster_balancing',
     help: '1 for the state of balancing, 0 for the others, reported by the metadata leader only',
     label: 'state',
-    read({ cluster }) {
+    read: ({ cluster }) => {
       const current = cluster?.load?.state;
       if (current === undefined) return null;
       return Object.fromEntries(BALANCE_STATES.map((state) => [state, Number(state === current)]));

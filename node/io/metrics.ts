@@ -135,11 +135,7 @@ export class PrometheusMetrics implements Metrics {
       'walrus_segment_recovery_seconds',
       'Time from the start of a segment recovery to its seal',
     );
-    this.#repairs = counter(
-      'walrus_segment_repairs_total',
-      'Damaged segment replicas that were repaired, and repairs that failed and are retried',
-      ['outcome'],
-    );
+    this.#repairs = createRepairCounter(registry);
     this.#movedBytes = counter('walrus_moved_bytes_total', 'Bytes of replicas moved here');
     this.#compactedBytes = compactedBytesOf(registry);
     this.#scrubbedBytes = counter(
@@ -289,4 +285,13 @@ function groupBytesOf(registry: Registry): Note {
     buckets: GROUP_BYTES_BUCKETS,
     registers: [registry],
   }).series();
+}
+
+function createRepairCounter(registry: Registry): Counter<'outcome'> {
+  return new Counter({
+    name: 'walrus_segment_repairs_total',
+    help: 'Damaged segment replicas that were repaired, and repairs that failed and are retried',
+    labelNames: ['outcome'],
+    registers: [registry],
+  });
 }

@@ -26,7 +26,6 @@ import {
 } from './frames.ts';
 import { CLIENT_SAMPLES } from '../testing/clientSamples.ts';
 import { MIRROR_SAMPLES } from '../testing/mirrorSamples.ts';
-import { BALANCE_STATES, MOVE_REASONS } from '../../base/cluster/balancing.ts';
 
 fc.configureGlobal({ ...fc.readConfigureGlobal(), numRuns: effort(30, 100) });
 
@@ -440,43 +439,6 @@ const SAMPLES: Record<ApiName, readonly [fc.Arbitrary<object>, fc.Arbitrary<obje
     }),
   ],
   DecommissionNode: [fc.record({ nodeId: node, isLeaving: fc.boolean() }), empty],
-  DescribeLoad: [
-    empty,
-    fc.record({
-      state: fc.constantFrom(...BALANCE_STATES),
-      nodes: list(
-        fc.record({
-          nodeId: node,
-          millicores: fc.nat(),
-          leaderMillicores: fc.nat(),
-          followerMillicores: fc.nat(),
-          readerMillicores: fc.nat(),
-          forwardingMillicores: fc.nat(),
-          busyPercent: fc.option(fc.nat()),
-        }),
-      ),
-      partitions: list(
-        fc.record({
-          topic: text,
-          partition: fc.nat(),
-          replicas: list(node),
-          millicores: fc.nat(),
-          isTooBusy: fc.boolean(),
-        }),
-      ),
-      moves: list(
-        fc.record({
-          atMs: count,
-          topic: text,
-          partition: fc.nat(),
-          reason: fc.constantFrom(...MOVE_REASONS),
-          from: list(node),
-          to: list(node),
-          detail: text,
-        }),
-      ),
-    }),
-  ],
   DescribeNodes: [
     empty,
     fc.record({

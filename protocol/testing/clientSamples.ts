@@ -1,6 +1,7 @@
-/** Random requests and responses that list clients, for apis.test.ts. */
+/** Random requests and responses that list clients and load, for apis.test.ts. */
 import fc from 'fast-check';
 import { nodeId } from '../../base/units.ts';
+import { BALANCE_STATES, MOVE_REASONS } from '../../base/cluster/balancing.ts';
 
 const count = fc.nat(Number.MAX_SAFE_INTEGER);
 const u32 = fc.nat(2 ** 32 - 1);
@@ -26,6 +27,43 @@ export const CLIENT_SAMPLES = {
       ),
       isTruncated: fc.boolean(),
       missingNodes: list(fc.record({ nodeId: node, reason: text })),
+    }),
+  ],
+  DescribeLoad: [
+    fc.constant({}),
+    fc.record({
+      state: fc.constantFrom(...BALANCE_STATES),
+      nodes: list(
+        fc.record({
+          nodeId: node,
+          millicores: u32,
+          leaderMillicores: u32,
+          followerMillicores: u32,
+          readerMillicores: u32,
+          forwardingMillicores: u32,
+          busyPercent: fc.option(u32),
+        }),
+      ),
+      partitions: list(
+        fc.record({
+          topic: text,
+          partition: u32,
+          replicas: list(node),
+          millicores: u32,
+          isTooBusy: fc.boolean(),
+        }),
+      ),
+      moves: list(
+        fc.record({
+          atMs: count,
+          topic: text,
+          partition: u32,
+          reason: fc.constantFrom(...MOVE_REASONS),
+          from: list(node),
+          to: list(node),
+          detail: text,
+        }),
+      ),
     }),
   ],
   TopClients: [

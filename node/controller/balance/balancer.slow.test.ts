@@ -31,7 +31,7 @@ afterEach(() => {
 async function start(moves: Partial<MoveSettings> = {}): Promise<number[]> {
   cluster = new SimCluster({ seed: 1, nodeCount: 6, moves: { costFactor: 100, ...moves } });
   const world = { cluster, clients: new SimClients(cluster), random: new SeededRandom(1) };
-  cluster.onOpened((_machine, parts) => void new LeaderAdmin(parts));
+  cluster.onOpened((_machine, parts) => new LeaderAdmin(parts));
   await startNodes(1, 2, 3);
   writers = new SteadyWriters(new Actors(world), 9);
   await writers.start();
