@@ -545,7 +545,7 @@ describe('a member that the last commit did not need', () => {
     const countToSpare = (): number => sent.filter(({ to }) => to === 3).length;
     beforeEach(() => ack(3, { status: 'UNREAD' }));
 
-    test.each([
+    test.each<[string, () => unknown]>([
       ['with the batch of another segment', () => spares.flush(nodeId(3))],
       ['after an interval', () => pass(SPARE_INTERVAL_MS)],
       ['once it has a reader', () => ack(3, { tail: offset(102) })],

@@ -274,8 +274,7 @@ export class GroupCommit {
     journal.beginGroup();
     const bytes = this.#bytes;
     this.#bytes = 0;
-    const isWide = members.length >= SHARED_MEMBERS_MIN && bytes >= SHARED_BYTES_MIN;
-    if (isWide || writers.length < members.length) this.sharedSyncMs = clock.monotonicMs();
+    if (sharesSync({ members, writers, bytes })) this.sharedSyncMs = clock.monotonicMs();
     const waiters = this.#waiters.splice(0);
     const afterwards = this.#afterwards.splice(0);
     const hasSyncs = sync === 'always' && plan.syncPaths.length > 0;
@@ -383,6 +382,16 @@ export class GroupCommit {
     for (const { callback } of waiters) callback(null);
     if (group.hasSyncs) this.#marks.wake();
   }
+}
+
+/** Whether a group is wide, or partly journaled. */
+function sharesSync({
+  members,
+  writers,
+  bytes,
+}: Pick<Group, 'members' | 'writers' | 'bytes'>): boolean {
+  const isWide = members.length >= SHARED_MEMBERS_MIN && bytes >= SHARED_BYTES_MIN;
+  return isWide || writers.length < members.length;
 }
 
 /** Whether a caller waits for one of these members. */

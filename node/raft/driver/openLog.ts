@@ -1,4 +1,5 @@
 /** Opens the files of a server, or begins a log for a new cluster. */
+import { atOnce } from '../../../base/scheduling/sliced.ts';
 import { REPLACE_DISK } from '../../../base/cluster/diskAdvice.ts';
 import { WalrusError } from '../../../base/errors.ts';
 import { randomHex } from '../../../base/system/random.ts';
@@ -10,6 +11,7 @@ import { encodeConfiguration } from '../configuration.ts';
 import { RaftLog } from '../log/raftLog.ts';
 import type { RaftLogOptions } from '../log/raftLog.ts';
 import type { Configuration } from '../types.ts';
+import type { PersistedState } from '../raft.ts';
 import type { RaftDriverOptions } from './options.ts';
 
 /** The term of the first entry; nobody was elected in it. */
@@ -65,4 +67,16 @@ function emptied(directory: string): WalrusError {
     `Cannot open the Raft log: ${directory}/ is empty, but this disk was registered with its cluster; ` +
     REPLACE_DISK;
   return new WalrusError('DISK_REFUSED', message);
+}
+
+/** Loads the log's snapshot into the state machine, and frees it. @returns what the core needs. */
+export function restoreState(
+  { recovered }: RaftLog,
+  stateMachine: RaftDriverOptions['stateMachine'],
+): PersistedState {
+  const { persisted, snapshotData } = recovered;
+  if (persisted.snapshot !== null && snapshotData !== null)
+    atOnce(stateMachine.load(persisted.snapshot.index, snapshotData))();
+  recovered.snapshotData = null;
+  return persisted;
 }

@@ -8,7 +8,7 @@ test("a full queue of clients' commands neither rejects nor delays a seal", () =
   const proposals = new PendingProposals();
   const offer = (id: number, isUrgent: boolean): void => {
     const command = Uint8Array.of(id);
-    if (!proposals.isFull(command, isUrgent, limits))
+    if (proposals.checkLimits(command, isUrgent, limits) === null)
       proposals.enqueue({ command, waiter, isUrgent, awaitedBy: undefined });
   };
   for (let id = 1; id <= 9; id += 1) offer(id, id > 7);

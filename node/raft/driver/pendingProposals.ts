@@ -8,6 +8,7 @@ import { WalrusError } from '../../../base/errors.ts';
 import { logIndex } from '../../../base/units.ts';
 import type { LogIndex, Term } from '../../../base/units.ts';
 import type { ServerId } from '../types.ts';
+import { commandTooLarge, overloaded } from './failures.ts';
 import type { RaftDriverSettings } from './options.ts';
 
 /** The caller of a proposal. */
@@ -39,12 +40,20 @@ export class PendingProposals {
     return this.#queue.length;
   }
 
-  /** Whether a command must be rejected. Urgent ones have as much capacity again. */
-  isFull(command: Uint8Array, isUrgent: boolean, limits: RaftDriverSettings): boolean {
+  /** Returns why a command must be rejected, or null. Urgent ones have as much capacity again. */
+  checkLimits(
+    command: Uint8Array,
+    isUrgent: boolean,
+    limits: RaftDriverSettings,
+  ): WalrusError | null {
+    const { commandBytesMax } = limits;
+    if (command.length > commandBytesMax) return commandTooLarge(command.length, commandBytesMax);
     const factor = isUrgent ? 2 : 1;
     const count = this.#queue.length + this.#appended.size;
     const sizeBytes = this.#queuedBytes + command.length;
-    return count >= factor * limits.proposalsMax || sizeBytes > factor * limits.proposalBytesMax;
+    const isFull =
+      count >= factor * limits.proposalsMax || sizeBytes > factor * limits.proposalBytesMax;
+    return isFull ? overloaded('propose: too many proposals are waiting') : null;
   }
 
   enqueue(queued: Queued): void {

@@ -17,7 +17,6 @@ import { assertDefined } from '../../../base/assert.ts';
 import { isWalrusError, type WalrusError } from '../../../base/errors.ts';
 import { logIndex } from '../../../base/units.ts';
 import type { LogIndex, Term } from '../../../base/units.ts';
-import { atOnce } from '../../../base/scheduling/sliced.ts';
 import type { Entry } from '../entry.ts';
 import type { RaftEvent, RaftOutput } from '../events.ts';
 import type { SnapshotInfo } from '../snapshotInfo.ts';
@@ -37,9 +36,9 @@ import type {
   RaftStatus,
   ServerId,
 } from '../types.ts';
-import { NEEDS_SPACE, commandTooLarge, errorOf, notLeader, outOfSpace } from './failures.ts';
+import { NEEDS_SPACE, errorOf, notLeader, outOfSpace } from './failures.ts';
 import { overloaded, shuttingDown, transferTimedOut } from './failures.ts';
-import { beginBoot, openLog } from './openLog.ts';
+import { beginBoot, openLog, restoreState } from './openLog.ts';
 import { DEFAULT_DRIVER_SETTINGS } from './options.ts';
 import type { RaftDriverOptions, RaftDriverSettings } from './options.ts';
 import { PendingProposals, awaitersOf } from './pendingProposals.ts';
@@ -96,10 +95,7 @@ export class RaftDriver implements RaftNode {
     this.#writes = writes;
     this.#boots = beginBoot(options, writes);
     this.#log = openLog({ disk, directory, writes, segmentBytes: settings.segmentBytes }, options);
-    const { persisted, snapshotData } = this.#log.recovered;
-    if (persisted.snapshot !== null && snapshotData !== null)
-      atOnce(options.stateMachine.load(persisted.snapshot.index, snapshotData))();
-    this.#log.recovered.snapshotData = null;
+    const persisted = restoreState(this.#log, options.stateMachine);
     this.#raft = newRaft({ id, random, persisted, options: options.raftOptions ?? {} });
     const onFailed = (error: WalrusError): void => this.#fail(error);
     writes.useQueue(disk.openQueue(clock), clock, onFailed);
@@ -159,13 +155,10 @@ export class RaftDriver implements RaftNode {
    * never proposed in a later term.
    */
   #whyRefused(command: Uint8Array, term: Term | undefined): WalrusError | null {
-    const { commandBytesMax } = this.#settings;
     if (this.#isStopped) return shuttingDown();
     const { role, currentTerm, leaderId } = this.#raft;
     if (role !== 'Leader' || (term ?? currentTerm) !== currentTerm) return notLeader(leaderId);
-    if (command.length > commandBytesMax) return commandTooLarge(command.length, commandBytesMax);
-    const isFull = this.#proposals.isFull(command, term !== undefined, this.#settings);
-    return isFull ? overloaded('propose: too many proposals are waiting') : null;
+    return this.#proposals.checkLimits(command, term !== undefined, this.#settings);
   }
 
   readBarrier(mayWaitMs = 0): Promise<LogIndex> {
