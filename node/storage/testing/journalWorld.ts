@@ -1,6 +1,6 @@
 /** Replicas with small appends on a disk with a small journal, and what they have acknowledged. */
 import assert from 'node:assert/strict';
-import { concatBytes } from '../../../base/binary/bytes.ts';
+import { bytesEqual, concatBytes } from '../../../base/binary/bytes.ts';
 import { between, chance, pick } from '../../../base/system/random.ts';
 import { KIB, MIB, offset, segmentId } from '../../../base/units.ts';
 import type { JournalSettings } from '../journal.ts';
@@ -99,7 +99,9 @@ export class JournalWorld extends StorageWorld {
     for (const [id, { batches }] of this.#logs) {
       const replica = this.replica(id);
       assert.doesNotThrow(() => {
-        assert.deepEqual(replica.scrub(offset(0), 64 * MIB).bytes, concatBytes(batches));
+        // The diff of a failed `deepEqual` would take gigabytes.
+        const { bytes } = replica.scrub(offset(0), 64 * MIB);
+        assert.ok(bytesEqual(bytes, concatBytes(batches)), `segment ${id} has other bytes`);
       });
     }
   }
