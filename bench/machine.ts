@@ -12,6 +12,15 @@ export function dropArenasFromCache(directory: string): void {
   }
 }
 
+/** What all processes have written to a directory's device, without flushes; NaN if it has none. */
+export function readDeviceWrites(directory: string): { count: number; bytes: number } {
+  const { dev } = fs.statSync(directory);
+  const file = `/sys/dev/block/${(dev >> 8) & 0xfff}:${(dev & 0xff) | ((dev >> 12) & 0xfff00)}/stat`;
+  const fields = fs.existsSync(file) ? fs.readFileSync(file, 'utf8').trim().split(/\s+/) : [];
+  const { 4: writes, 6: sectors, 15: flushes = 0 } = fields;
+  return { count: Number(writes) - Number(flushes), bytes: 512 * Number(sectors) };
+}
+
 /** Runs work while one child process has the last core to itself, and the others share the rest. */
 export async function withOwnCore<Result>(
   pid: number,

@@ -27,6 +27,7 @@ export function usage(items: readonly string[]): string {
   return `npm run bench -- [options]: each item beside its baseline, by turns, in one run
 
   --headline           as the first option: beside Kafka, with its Java client; has its own --help
+  --everyday           the same for many small producers, and consumers that wait at the tail
   --only NAME[,NAME]   only these items, or those whose names begin so; default: all but fleet-*, kafka-* and peers-*
   --peers              the items peers-*; writes bench/peers/README.md, unless with --only
   --no-write           with --peers, spool or kafka-scale-out: leaves the documents as they are

@@ -99,11 +99,8 @@ export function parseHeadlineOptions(argv: readonly string[]): HeadlineOptions {
       'no-write': { type: 'boolean' },
     },
   });
-  const number = (name: 'seconds' | 'rounds' | 'warm-up'): number => {
-    const value = Number(values[name]);
-    if (value >= 1 && value <= 600) return value;
-    throw new Error(`--${name} must be a number in 1..600, not "${values[name]}"`);
-  };
+  const number = (name: 'seconds' | 'rounds' | 'warm-up'): number =>
+    parseAmount(name, values[name]);
   if (values.step && values.results === undefined) throw new Error('--step needs --results');
   const unusual = ['only', 'setups', 'no-kafka', 'node-arg', 'profile', 'no-write'] as const;
   const mode = (['sizing', 'scaling'] as const).find((name) => values[name]) ?? 'headline';
@@ -128,6 +125,13 @@ export function parseHeadlineOptions(argv: readonly string[]): HeadlineOptions {
     isStep: values.step,
     command: commandOf(values),
   };
+}
+
+/** Reads a number of seconds or rounds. @throws {Error} */
+export function parseAmount(option: string, text: string): number {
+  const value = Number(text);
+  if (value >= 1 && value <= 600) return value;
+  throw new Error(`--${option} must be a number in 1..600, not "${text}"`);
 }
 
 function commandOf(

@@ -42,7 +42,7 @@ export async function startWalrus(
   directory: string,
   other: string | null,
   setup: Setup,
-  { profileDir, nodeArgs }: HeadlineOptions,
+  { profileDir, nodeArgs }: Pick<HeadlineOptions, 'profileDir' | 'nodeArgs'>,
 ): Promise<Side> {
   const root = other ?? ROOT;
   const flags = profileDir === null ? [] : profilerFlags(profileDir);
