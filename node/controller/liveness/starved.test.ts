@@ -5,6 +5,9 @@ import type { Machine } from '../../sim/simCluster.ts';
 import { metadataOf, termOf } from '../../sim/stage.ts';
 import { Scenario } from '../testing/scenario.ts';
 
+/** The longest election timeout, and a round trip. */
+const ELECTION_MS_MAX = 1100;
+
 async function pause({ cluster }: Scenario, machines: readonly Machine[], forMs: number) {
   for (const { process } of machines) process!.pause();
   await cluster.run(forMs);
@@ -21,14 +24,24 @@ function leadersOf({ cluster }: Scenario): unknown {
   return [cluster.machines.map(termOf), metadataOf(cluster)?.nextSegmentId];
 }
 
+/** Leaves out the time between the first and the last election, since split votes are chance. */
 async function failoverMs(scenario: Scenario, how: string): Promise<number> {
   const { cluster } = scenario;
   const startMs = cluster.scheduler.nowMs;
   const before = metadataOf(cluster)!.nextSegmentId;
   if (how === 'is killed') cluster.kill(scenario.leader());
   else scenario.leader().process!.pause();
-  await cluster.runUntil(() => (metadataOf(cluster)?.nextSegmentId ?? 0) > before, 60_000);
-  return cluster.scheduler.nowMs - startMs;
+  const readTerm = (): number => Math.max(...scenario.running().map(termOf));
+  const firstTerm = readTerm() + 1;
+  const electionsMs: number[] = [];
+  await cluster.runUntil(() => {
+    if (readTerm() >= firstTerm + electionsMs.length) electionsMs.push(cluster.scheduler.nowMs);
+    return (metadataOf(cluster)?.nextSegmentId ?? 0) > before;
+  }, 60_000);
+  expect(electionsMs.length).toBeLessThanOrEqual(3);
+  const splitMs = (electionsMs.at(-1) ?? 0) - (electionsMs[0] ?? 0);
+  expect(splitMs).toBeLessThanOrEqual(Math.max(0, electionsMs.length - 1) * ELECTION_MS_MAX);
+  return cluster.scheduler.nowMs - startMs - splitMs;
 }
 
 test.each([
@@ -51,14 +64,13 @@ test.each([
 });
 
 test.each([
-  ['is killed', 0, 3000],
-  ['goes silent', 0, 3000 + GRACE_MS_MAX],
-  ['goes silent', 15_000, 3000],
+  ['is killed', 0, 2000],
+  ['goes silent', 0, 2000 + GRACE_MS_MAX],
+  ['goes silent', 15_000, 2000],
 ])(
   'a leader that %s %d ms after it was starved is replaced within %d ms',
   async (how, afterMs, withinMs) => {
-    // The limits allow for one split vote. The default seed has two.
-    const scenario = await Scenario.start({ seed: 1 });
+    const scenario = await Scenario.start({});
     await scenario.write(1);
     await throttle(scenario, [scenario.leader()]);
     await scenario.cluster.run(afterMs);
