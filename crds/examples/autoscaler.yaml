@@ -17,7 +17,7 @@ spec:
           name: walrus_node_load_cores
         target:
           type: AverageValue
-          averageValue: 500m # half of a node's event loop, so that the others can cover a failure
+          averageValue: 250m # on slow CPUs, the event loop is up to three times as busy
   behavior:
     scaleUp:
       stabilizationWindowSeconds: 60
