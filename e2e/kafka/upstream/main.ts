@@ -67,8 +67,9 @@ function enterNamespaces(): void {
 /** A test that needs another cluster says so. */
 function firstJob(id: string): Job {
   const nodes = /\.streams\.|Plaintext(Consumer|Admin)|\.TransactionsTest/.test(id) ? 3 : 1;
-  // Their topic names cannot be prefixed: they are in opaque bytes, or as long as can be.
-  const alone = /ProtocolMigration|testLongTopicNames/.test(id);
+  // Their topic names cannot be prefixed: they are in opaque bytes, or as long as can be. The smoke
+  // test needs the cluster's limit on future timestamps lifted.
+  const alone = /ProtocolMigration|testLongTopicNames|SmokeTestDriver/.test(id);
   return { id, profile: { nodes, autoCreate: true, partitions: 1 }, alone };
 }
 
