@@ -25,7 +25,7 @@ interface Step {
 function stepsOf(readme: string): Step[] {
   const tour = readme.slice(
     readme.indexOf('## Five-minute tour'),
-    readme.indexOf('## What it guarantees'),
+    readme.indexOf('## License'),
   );
   const blocks = [...tour.matchAll(/```sh\n([\s\S]*?)```/g)].map((match) => match[1] ?? '');
   return blocks.flatMap((block) =>
