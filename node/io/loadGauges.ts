@@ -1,5 +1,6 @@
 /** The gauges about load and balancing. */
 import { BALANCE_STATES } from '../../base/cluster/balancing.ts';
+import type { MetricsSnapshot } from '../metrics/metrics.ts';
 import type { GaugeSpec } from './clusterGauges.ts';
 
 export const LOAD_GAUGES: readonly GaugeSpec[] = [
@@ -30,7 +31,7 @@ export const LOAD_GAUGES: readonly GaugeSpec[] = [
     name: 'walrus_cluster_balancing',
     help: '1 for the state of balancing, 0 for the others, reported by the metadata leader only',
     label: 'state',
-    read: ({ cluster }) => {
+    read: ({ cluster }: MetricsSnapshot): Record<string, number> | null => {
       const current = cluster?.load?.state;
       if (current === undefined) return null;
       return Object.fromEntries(BALANCE_STATES.map((state) => [state, Number(state === current)]));
