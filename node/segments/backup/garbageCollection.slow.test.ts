@@ -4,6 +4,7 @@ import { test } from '@jest/globals';
 import { DECIDE_ON_BACKUPS } from '../../../protocol/peer/tiering.ts';
 import { EVICTED, TieredCluster } from '../../frontends/testing/tiering/tieredCluster.ts';
 import { HOUR_MS, reportOf, sourceOf } from '../../frontends/testing/tiering/backupFixtures.ts';
+import { uploadedTo } from '../../state/tiering/remoteLog.ts';
 
 test('old backups are thinned, and those that stay are whole', async () => {
   const world = await new TieredCluster({
@@ -90,7 +91,7 @@ test('an upload that fills the store costs the last backup no tail', async () =>
   world.store.rejects = ({ method, key }) =>
     method === 'put' && !key.includes('/topics/') ? 'Full' : null;
   await world.fill(topic, 2);
-  await world.until(() => world.localStart(topic) > 0);
+  await world.until(() => uploadedTo(world.partition(topic)) > 0);
   world.store.rejects = ({ method }) => (method === 'put' ? 'Full' : null);
   await world.run(30_000);
   await assert.doesNotReject(reportOf(world));
