@@ -39,11 +39,20 @@ export function testName(id: string): string {
   return `${type}${method === undefined ? '' : `.${method}`}${/#\d+/.exec(id)?.[0] ?? ''}`;
 }
 
+/** A deferred class or method gets no result of its own: it is done once its tests have run. */
 export function latestResults(journal: readonly Entry[]): LatestResult[] {
   const latest = new Map<string, LatestResult>();
-  for (const result of journal.filter((entry) => 'status' in entry)) {
-    const before = latest.get(result.id)?.attempts ?? 0;
-    latest.set(result.id, { ...result, attempts: before + (result.status === 'deferred' ? 0 : 1) });
+  for (const entry of journal) {
+    if ('finished' in entry) {
+      if (latest.get(entry.finished)?.skip !== undefined) latest.delete(entry.finished);
+      continue;
+    }
+    for (const [id, parent] of latest) {
+      if (parent.status === 'deferred' && entry.id.startsWith(`${id}/`))
+        latest.set(id, { ...parent, skip: [...(parent.skip ?? []), entry.id] });
+    }
+    const before = latest.get(entry.id)?.attempts ?? 0;
+    latest.set(entry.id, { ...entry, attempts: before + (entry.status === 'deferred' ? 0 : 1) });
   }
   return [...latest.values()];
 }

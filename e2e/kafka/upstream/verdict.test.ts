@@ -68,6 +68,16 @@ test('resumes a job, starts a deferred test over, and retries a failure alone', 
   );
 });
 
+test('a deferred method is due until its tests have run again', () => {
+  const due = (journal: Parameters<typeof dueJobs>[1]) => dueJobs([], journal, () => false);
+  const finished = { finished: METHOD };
+  const passed = result(1, 'passed');
+  const first = [passed, { ...result(1, 'deferred'), id: METHOD }, finished];
+  expect(due(first)).toMatchObject([{ id: METHOD }]);
+  expect(due([...first, passed])).toMatchObject([{ id: METHOD, skip: [passed.id] }]);
+  expect(due([...first, passed, finished])).toEqual([]);
+});
+
 test.each(Object.keys(UPSTREAM_MINUTES))('the manual has the counts of %s', (suite) => {
   const text = fs.readFileSync(`e2e/kafka/upstream/expected/${suite}.txt`, 'utf8');
   const { testCount, exceptions, leftOut } = parseExpectations(text);
