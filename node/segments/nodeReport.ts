@@ -14,7 +14,6 @@ import { isUnsealed } from '../state/queries.ts';
 import type { Metadata } from '../state/types.ts';
 import type { DiskIdentity, StorageEngine } from '../storage/types.ts';
 import type { DiskSpace } from './diskSpace.ts';
-import type { Repair } from './repair/repair.ts';
 import type { SegmentManager } from './lead/segmentManager.ts';
 import type { MetadataService } from '../metadata/types.ts';
 
@@ -24,7 +23,7 @@ export interface Reporter {
   readonly raft: RaftNode;
   readonly metadata: MetadataService;
   readonly segments: SegmentManager;
-  readonly repair: Repair;
+  readonly repair: { incomplete(): ReadonlySet<unknown>; isCatchingUp(): boolean };
   readonly space: DiskSpace;
 }
 

@@ -6,12 +6,20 @@ import { cannotRestore, loadBackup } from '../rescue/backupSource.ts';
 import type { RestoreSource } from '../rescue/backupSource.ts';
 import type { RescueWorld } from '../rescue/recover.ts';
 import { restoreCluster } from '../rescue/restore.ts';
-import type { RestoreReport } from '../rescue/restore.ts';
+import type { RestoreOptions, RestoreReport } from '../rescue/restore.ts';
 import { hasMetadata } from '../rescue/storedMetadata.ts';
 import { patientReader } from '../segments/backup/patientReader.ts';
+import type { ClusterConfig } from '../state/types.ts';
 import { readDiskIdentity } from '../storage/formatDisk.ts';
-import type { WalrusNodeOptions } from './nodeOptions.ts';
 import { beginRestoring, endRestoring, isRestoring } from './restoreIntent.ts';
+
+/** The options of the node that a restore uses. */
+interface FounderOptions {
+  readonly restore?: RestoreOptions | undefined;
+  readonly addresses: { readonly peer: string };
+  readonly clusterConfig: ClusterConfig;
+  readonly tiering: { readonly location: string };
+}
 
 export interface BackupWorld extends RescueWorld {
   readonly logger: Logger;
@@ -26,7 +34,7 @@ export interface BackupWorld extends RescueWorld {
  * @throws {WalrusError} Those of `check`, `loadBackup` and `restoreCluster`.
  */
 export async function restoreIfNew(
-  options: WalrusNodeOptions,
+  options: FounderOptions,
   check: { require(): Promise<void> },
   world: BackupWorld,
 ): Promise<void> {

@@ -31,7 +31,6 @@ import {
 import { isUploaded, remoteOf, uploadedTo } from '../../state/tiering/remoteLog.ts';
 import type { ReplicaPlace, SegmentRecord } from '../../state/types.ts';
 import type { ReadResult } from '../../storage/types.ts';
-import type { RemoteReader } from '../tiering/remoteReader.ts';
 import type { NodeSession } from '../types.ts';
 import { MarkerScans, SEARCH_MS_MAX } from './markerScans.ts';
 import type { MarkerScansOptions } from './markerScans.ts';
@@ -44,7 +43,11 @@ export interface OutcomesOptions extends MarkerScansOptions {
   readonly metadata: Pick<MetadataService, 'state'>;
   readonly session: Pick<NodeSession, 'aliveNodeIds'>;
   readonly health: { isDegraded(nodeId: number): boolean };
-  readonly remote: { readonly reader: Pick<RemoteReader, 'isCommitted'> };
+  readonly remote: {
+    readonly reader: {
+      isCommitted(name: PartitionName, baseOffset: Offset): Promise<boolean | undefined>;
+    };
+  };
 }
 
 interface PartitionName {
