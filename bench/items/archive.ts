@@ -10,9 +10,9 @@ import { GIB, KIB, MIB, logIndex, offset, segmentId } from '../../base/units.ts'
 import { RealDisk } from '../../node/io/realDisk.ts';
 import { RealRandom } from '../../node/io/realRandom.ts';
 import { readMetadata, replaceMetadata } from '../../node/rescue/storedMetadata.ts';
-import { pageOf } from '../../node/segments/tiering/runStep.ts';
-import { OBJECT_SIZES } from '../../node/segments/tiering/settings.ts';
-import { foldable } from '../../node/segments/tiering/steps.ts';
+import { pageOf } from '../../node/tiering/runStep.ts';
+import { OBJECT_SIZES } from '../../node/tiering/settings.ts';
+import { foldable } from '../../node/tiering/steps.ts';
 import { evictOldest } from '../../node/state/tiering/evictions.ts';
 import type { Extent } from '../../node/state/tiering/fields.ts';
 import { updateRemote } from '../../node/state/tiering/garbage.ts';

@@ -6,7 +6,7 @@
 import path from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { MIB } from '../../base/units.ts';
-import { mergeStart } from '../../node/segments/compaction/passPlan.ts';
+import { mergeStart } from '../../node/compaction/passPlan.ts';
 import { Cluster } from '../cluster.ts';
 import { occupiedMebibytes, residentMebibytes } from '../processes.ts';
 import type { BenchContext, Figure, Measurement } from '../types.ts';

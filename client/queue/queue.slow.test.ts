@@ -6,7 +6,7 @@ import { blockedQueuesOf } from '../../node/coordinators/shares/blockedQueues.ts
 import { ClientStream } from '../../node/frontends/clientStream.ts';
 import { QueueCluster } from '../../node/frontends/testing/queueCluster.ts';
 import { jobsIn } from '../../node/sim/workloads/jobQueue.ts';
-import { keyedBatch } from '../../node/segments/compaction/testing/keyedBatches.ts';
+import { keyedBatch } from '../../node/compaction/testing/keyedBatches.ts';
 import { APIS } from '../../protocol/client/apis.ts';
 import { DEAD_LETTER_HEADER } from '../../protocol/deadLetter.ts';
 import { onAbort } from '../abort.ts';

@@ -23,7 +23,7 @@ import type { MetadataService } from '../metadata/types.ts';
 import type { PeerRpc } from '../peers/types.ts';
 import type { RaftNode } from '../raft/types.ts';
 import { clusterStatusOf } from '../services/admin/clusterStatus.ts';
-import type { Tiering } from '../segments/tiering/tiering.ts';
+import type { Tiering } from '../backup/storeJobs.ts';
 import { refusal } from '../start/refusal.ts';
 
 export interface LeaderAdminOptions extends ViewSources {

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import type { ServerContext } from '../start/serverContext.ts';
+import type { ServerContext } from '../server/serverContext.ts';
 import { ClientRelease } from './clientRelease.ts';
 
 test.each([

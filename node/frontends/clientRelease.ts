@@ -3,7 +3,7 @@
  * otherwise stay until their next metadata refresh, which is minutes away. It does not refuse new
  * ones: it may be the only node that a client knows, or the last one that has the records.
  */
-import type { ServerContext } from '../start/serverContext.ts';
+import type { ServerContext } from '../server/serverContext.ts';
 
 type Stage = 'Serving' | 'Noticed' | 'Finishing' | 'Released';
 

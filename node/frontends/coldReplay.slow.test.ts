@@ -2,7 +2,7 @@ import { expect, test } from '@jest/globals';
 import { KIB, MIB } from '../../base/units.ts';
 import { KAFKA_APIS } from '../../protocol/kafka/messages/index.ts';
 import { endOffsetOf } from '../../protocol/recordBatch.ts';
-import { OBJECT_SIZES } from '../segments/tiering/settings.ts';
+import { OBJECT_SIZES } from '../tiering/settings.ts';
 import { KafkaTransactor } from './testing/kafkaTransactor.ts';
 import { EVICTED, TieredCluster } from './testing/tiering/tieredCluster.ts';
 

@@ -11,7 +11,7 @@ import type { Logger } from '../../base/system/log.ts';
 import { KIB } from '../../base/units.ts';
 import { type ProcessMemory, memoryPressure } from '../config/memoryLimit.ts';
 import type { Metrics } from '../metrics/metrics.ts';
-import type { ServerContext } from '../start/serverContext.ts';
+import type { ServerContext } from '../server/serverContext.ts';
 
 /**
  * How many connections over the limit may be open at once while they get their error. More are

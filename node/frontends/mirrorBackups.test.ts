@@ -7,7 +7,7 @@ import type { Api } from '../../protocol/client/codec.ts';
 import { emptyBatch } from '../../protocol/logBatch.ts';
 import { RESTORE_TOPIC } from '../../protocol/peer/tiering.ts';
 import { setBaseOffset } from '../../protocol/recordBatch.ts';
-import { keyedBatch } from '../segments/compaction/testing/keyedBatches.ts';
+import { keyedBatch } from '../compaction/testing/keyedBatches.ts';
 import { SimBinaryClient } from '../sim/simBinaryClient.ts';
 import { clientAddressOf } from '../sim/simClients.ts';
 import { COMPACTED, EVICTED, TieredCluster } from './testing/tiering/tieredCluster.ts';

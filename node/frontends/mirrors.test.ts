@@ -11,7 +11,7 @@ import { KAFKA_ERROR as K } from '../../protocol/kafka/errors.ts';
 import { KAFKA_APIS } from '../../protocol/kafka/messages/index.ts';
 import { emptyBatch } from '../../protocol/logBatch.ts';
 import { setBaseOffset, setPartitionLeaderEpoch } from '../../protocol/recordBatch.ts';
-import { keyedBatch, recordsIn } from '../segments/compaction/testing/keyedBatches.ts';
+import { keyedBatch, recordsIn } from '../compaction/testing/keyedBatches.ts';
 import { decodeSnapshot, encodeSnapshot } from '../state/codec/snapshotCodec.ts';
 import { MutableMetadata } from '../state/mutableMetadata.ts';
 import { KafkaTransactor } from './testing/kafkaTransactor.ts';

@@ -4,7 +4,7 @@ import { Worker } from 'node:worker_threads';
 import type { Clock, Timer } from '../../base/system/clock.ts';
 import { WalrusError } from '../../base/errors.ts';
 import type { ErrorCode } from '../../base/errors.ts';
-import type { Compactor, CompactorPort } from '../segments/compaction/compactor.ts';
+import type { Compactor, CompactorPort } from '../compaction/compactor.ts';
 import { withoutPreloads } from './threadOptions.ts';
 
 /** How long the thread stays after a pass. */

@@ -7,7 +7,7 @@ import { isWalrusError } from '../../base/errors.ts';
 import { SILENT } from '../../base/system/log.ts';
 import { installZlib } from '../../protocol/compression/decompress.ts';
 import { installEncoders } from '../../protocol/compression/recompress.ts';
-import { Compactor, invoke } from '../segments/compaction/compactor.ts';
+import { Compactor, invoke } from '../compaction/compactor.ts';
 import type { WorkerCall, WorkerReply } from './compactorThread.ts';
 import { nativeEncoders } from './encoders.ts';
 import { installNativeCrc32c } from './nativeCrc32c.ts';

@@ -1,6 +1,6 @@
 /** The limits of the client and HTTP ports, from the settings and the limits of the process. */
 import fs from 'node:fs';
-import type { ServerLimits } from '../start/serverContext.ts';
+import type { ServerLimits } from '../server/serverContext.ts';
 import type { NodeSettings } from '../config/config.ts';
 import {
   httpConnectionsWithin,

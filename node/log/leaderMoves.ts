@@ -2,7 +2,7 @@
 import { parseAddress } from '../../base/net/address.ts';
 import type { NodeId, Offset } from '../../base/units.ts';
 import { leaderEpochOf } from '../../protocol/recordBatch.ts';
-import type { ServerContext } from '../start/serverContext.ts';
+import type { ServerContext } from '../server/serverContext.ts';
 import {
   addressForClients,
   isMember,

@@ -4,7 +4,7 @@ import { assertDefined } from '../../base/assert.ts';
 import { ManualClock } from '../../base/testing/manualClock.ts';
 import type { Client } from '../../client/client.ts';
 import { ConfiguredCluster } from '../frontends/testing/configuredCluster.ts';
-import { recordsIn } from '../segments/compaction/testing/keyedBatches.ts';
+import { recordsIn } from '../compaction/testing/keyedBatches.ts';
 import { batchSpots, rotBody } from '../sim/copyRot.ts';
 import { clientAddressOf } from '../sim/simClients.ts';
 import type { Machine } from '../sim/simCluster.ts';

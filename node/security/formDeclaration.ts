@@ -1,7 +1,7 @@
 /** Keeps the metadata up to date with this node's forms of names (state/nameForms.ts). */
 import { supports } from '../../base/cluster/features.ts';
 import { isWalrusError } from '../../base/errors.ts';
-import type { ServerContext } from '../start/serverContext.ts';
+import type { ServerContext } from '../server/serverContext.ts';
 import { NAME_FORMS, bitsOfForms, declaredForms } from '../state/nameForms.ts';
 import type { NameForm } from '../state/nameForms.ts';
 

@@ -8,7 +8,7 @@ import type { Random } from '../../base/system/random.ts';
 import type { ScramMath } from '../../protocol/scram.ts';
 import { isBootRegistered } from '../start/clusterEntry.ts';
 import type { NodeParts } from '../start/nodeParts.ts';
-import type { ServerOptions } from '../start/serverContext.ts';
+import type { ServerOptions } from '../server/serverContext.ts';
 import type { NameForm } from '../state/nameForms.ts';
 import { AuditLog } from './auditLog.ts';
 import type { AccessOptions } from './authorizer.ts';

@@ -13,7 +13,7 @@ import type { NodeFacts } from '../../protocol/peer/nodeFacts.ts';
 import type { MetadataService } from '../metadata/types.ts';
 import { replicaBytes } from '../storage/geometry.ts';
 import type { StorageEngine, StorageUsage } from '../storage/types.ts';
-import { CompactionReserve } from './compaction/reserve.ts';
+import { CompactionReserve } from './compactionReserve.ts';
 import { FillForecast } from './fillForecast.ts';
 import { BALLAST_BYTES } from '../storage/geometry.ts';
 

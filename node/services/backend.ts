@@ -29,7 +29,7 @@ import { OffsetLookup } from '../log/read/offsetLookup.ts';
 import { LogProgress } from '../log/read/progress.ts';
 import { Router } from '../log/router.ts';
 import type { Authorizer } from '../security/authorizer.ts';
-import type { ServerContext } from '../start/serverContext.ts';
+import type { ServerContext } from '../server/serverContext.ts';
 import { AccessAdmin } from './admin/accessAdmin.ts';
 import { ClusterAdmin } from './admin/clusterAdmin.ts';
 import { ClusterClients } from './admin/clusterClients.ts';

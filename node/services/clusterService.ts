@@ -34,7 +34,7 @@ import type { NodeView } from '../controller/clusterView.ts';
 import { clusterView } from '../controller/clusterView.ts';
 import { onCluster, onTopic } from '../security/guard.ts';
 import type { Principal } from '../security/principal.ts';
-import { verifyRemote } from '../segments/tiering/verification.ts';
+import { verifyRemote } from '../tiering/verification.ts';
 import { localStartOf, remoteBytesOf, uploadedTo } from '../state/tiering/remoteLog.ts';
 import type { Metadata } from '../state/types.ts';
 import type { DiskUsage } from './admin/diskUsage.ts';

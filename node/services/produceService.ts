@@ -12,7 +12,7 @@ import type { PutOwner } from '../log/append/putProducer.ts';
 import { batchLimitOf, replicasBeyondQuorum, admitBatches } from '../log/append/topicPolicy.ts';
 import { onTopic, onTransactionalId } from '../security/guard.ts';
 import type { Principal } from '../security/principal.ts';
-import { OVERLOADED_MESSAGE } from '../start/serverContext.ts';
+import { OVERLOADED_MESSAGE } from '../server/serverContext.ts';
 import type { PartitionRecord } from '../state/types.ts';
 import type { Backend } from './backend.ts';
 import { Service } from './service.ts';

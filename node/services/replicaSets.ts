@@ -6,7 +6,7 @@
 import type { Clock } from '../../base/system/clock.ts';
 import type { NodeId, SegmentId } from '../../base/units.ts';
 import type { Heartbeat } from '../segments/heartbeat.ts';
-import type { ServerContext } from '../start/serverContext.ts';
+import type { ServerContext } from '../server/serverContext.ts';
 import type { IndexedMetadata } from '../state/mutableMetadata.ts';
 import { registeredAddress } from '../state/queries.ts';
 import { factorOf } from '../state/replicationFactor.ts';

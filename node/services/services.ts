@@ -5,7 +5,7 @@
  */
 import { Guard } from '../security/guard.ts';
 import type { Security } from '../security/security.ts';
-import type { FrontendContext } from '../start/serverContext.ts';
+import type { FrontendContext } from '../server/serverContext.ts';
 import { AccessService } from './accessService.ts';
 import type { Backend } from './backend.ts';
 import { BackupService } from './backupService.ts';

@@ -15,7 +15,7 @@ import { APIS } from '../../protocol/client/apis.ts';
 import { encodeRequest } from '../../protocol/kafka/clientFrames.ts';
 import { KAFKA_APIS } from '../../protocol/kafka/messages/index.ts';
 import type { ClientServer } from '../frontends/clientServer.ts';
-import { keyedBatch } from '../segments/compaction/testing/keyedBatches.ts';
+import { keyedBatch } from '../compaction/testing/keyedBatches.ts';
 import { type BankWorld, KafkaCaller } from './bank/kafkaCaller.ts';
 import { Violation } from './history.ts';
 import { SimBinaryClient } from './simBinaryClient.ts';

@@ -1,5 +1,5 @@
 /** The scenarios that are runs of their own, without the nemesis and the usual clients. */
-import type { ServerLimits } from '../start/serverContext.ts';
+import type { ServerLimits } from '../server/serverContext.ts';
 import type { BankWorld } from './bank/kafkaCaller.ts';
 import { CROWD_LIMITS, runCrowd } from './crowd.ts';
 import { runHastyUpgrade } from './hastyUpgrade.ts';

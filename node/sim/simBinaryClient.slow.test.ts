@@ -18,7 +18,7 @@ import {
   withRecords,
 } from '../../protocol/testing/foreignBatches.ts';
 import type { ClientServer } from '../frontends/clientServer.ts';
-import type { ServerLimits } from '../start/serverContext.ts';
+import type { ServerLimits } from '../server/serverContext.ts';
 import type { MutableMetadata } from '../state/mutableMetadata.ts';
 import { firstBadCopy } from './checkers/copiesWhole.ts';
 import { batchSpots, forgeBatch, rotBody } from './copyRot.ts';

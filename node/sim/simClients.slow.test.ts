@@ -3,7 +3,7 @@ import { describe, expect, test } from '@jest/globals';
 import { testInFull } from '../../base/testing/testInFull.ts';
 import { decodeUtf8Lossy } from '../../base/binary/bytes.ts';
 import { isWalrusError } from '../../base/errors.ts';
-import type { ServerLimits } from '../start/serverContext.ts';
+import type { ServerLimits } from '../server/serverContext.ts';
 import { SILENT_MS_MAX } from '../../protocol/dialect.ts';
 import { SimBinaryClient } from './simBinaryClient.ts';
 import { SimClients, clientAddressOf } from './simClients.ts';

@@ -13,7 +13,7 @@ import { MIB } from '../../base/units.ts';
 import { NO_METRICS } from '../metrics/metrics.ts';
 import { ClientServer } from '../frontends/clientServer.ts';
 import type { SecurityOptions } from '../security/security.ts';
-import type { ServerLimits } from '../start/serverContext.ts';
+import type { ServerLimits } from '../server/serverContext.ts';
 import { connectFrames } from './connectFrames.ts';
 import type { Machine, SimCluster } from './simCluster.ts';
 import { SimScratchFile } from './simScratchFile.ts';

@@ -6,7 +6,7 @@ import type { ObjectStore, StoreProblem } from '../../base/system/objectStore.ts
 import { SeededRandom, between, chance } from '../../base/system/random.ts';
 import type { Random } from '../../base/system/random.ts';
 import { KIB } from '../../base/units.ts';
-import type { TieringSettings } from '../segments/tiering/settings.ts';
+import type { TieringSettings } from '../tiering/settings.ts';
 import type { Scheduler } from './scheduler.ts';
 
 /** The probabilities are per request. */

@@ -2,7 +2,7 @@ import { expect, test } from '@jest/globals';
 import { effort } from '../../base/testing/effort.ts';
 import { LASTING } from '../frontends/testing/tiering/backupFixtures.ts';
 import { TieredCluster } from '../frontends/testing/tiering/tieredCluster.ts';
-import { backupKeys } from '../segments/tiering/layout.ts';
+import { backupKeys } from '../tiering/layout.ts';
 import type { SimClusterOptions } from '../sim/simCluster.ts';
 
 const seeds = ['node-1:6001', 'node-2:6001', 'node-3:6001'];

@@ -2,16 +2,16 @@
 import { WalrusError, isWalrusError } from '../../base/errors.ts';
 import { storeProblemOf } from '../../base/system/objectStore.ts';
 import type { StoreReader } from '../../base/system/objectStore.ts';
-import { cannotRestore, listBackups, newestCandidate } from '../rescue/backupSource.ts';
-import type { ListedBackup } from '../rescue/backupSource.ts';
-import { snapshotAt } from '../segments/backup/restorePoints.ts';
-import { ALL_CLUSTERS } from '../segments/tiering/settings.ts';
-import { patientStore } from './backupRestore.ts';
-import type { BackupWorld } from './backupRestore.ts';
+import { cannotRestore, listBackups, newestCandidate } from '../restore/backupSource.ts';
+import type { ListedBackup } from '../restore/backupSource.ts';
+import { snapshotAt } from '../backup/restorePoints.ts';
+import { ALL_CLUSTERS } from '../tiering/settings.ts';
+import { patientStore } from '../restore/backupRestore.ts';
+import type { BackupWorld } from '../restore/backupRestore.ts';
 import { whyNotFounding } from './foundingVerdict.ts';
 import type { OriginalCluster, StoreFindings, StoredCluster } from './foundingVerdict.ts';
 import type { WalrusNodeOptions } from './nodeOptions.ts';
-import { isRestoring } from './restoreIntent.ts';
+import { isRestoring } from '../restore/restoreIntent.ts';
 
 /** How often a waiting node examines the store again, and the same while it cannot be read. */
 const RECHECK_MS = 60_000;

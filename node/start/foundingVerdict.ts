@@ -2,8 +2,8 @@
  * Whether a node may found a cluster, empty or from a backup: only with evidence that there is
  * nothing else to continue. Pure. seedVerdict.ts judges what the other nodes have.
  */
-import type { RestoreSource } from '../rescue/backupSource.ts';
-import { ALL_CLUSTERS } from '../segments/tiering/settings.ts';
+import type { RestoreSource } from '../restore/backupSource.ts';
+import { ALL_CLUSTERS } from '../tiering/settings.ts';
 
 /** An original whose last backup is at most this much older than its copy's ran beside it. */
 const CONCURRENT_MS_MAX = 3_600_000;

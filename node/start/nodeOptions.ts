@@ -1,14 +1,14 @@
 /** The options of a node, and how they follow from its settings. */
 import type { NodeId } from '../../base/units.ts';
-import type { RestoreOptions } from '../rescue/restore.ts';
-import { BACKUP_TIMES, OBJECT_SIZES } from '../segments/tiering/settings.ts';
-import type { TieringSettings } from '../segments/tiering/settings.ts';
+import type { RestoreOptions } from '../restore/restore.ts';
+import { BACKUP_TIMES, OBJECT_SIZES } from '../tiering/settings.ts';
+import type { TieringSettings } from '../tiering/settings.ts';
 import type { NodeAddresses } from './clusterEntry.ts';
 import type { NodeTiming } from '../config/timing.ts';
 import type { MoveSettings } from '../controller/placement/mover.ts';
-import type { CompactionSettings } from '../segments/compaction/cleaner.ts';
+import type { CompactionSettings } from '../compaction/cleaner.ts';
 import type { SpaceMarks } from '../segments/diskSpace.ts';
-import type { ScrubSettings } from '../segments/repair/scrub.ts';
+import type { ScrubSettings } from '../repair/scrub.ts';
 import type { RaftDriverSettings } from '../raft/driver/options.ts';
 import type { ClusterConfig } from '../state/types.ts';
 import { journalWithin, type JournalSettings } from '../storage/journal.ts';

@@ -1,7 +1,7 @@
 /** What a node consists of once it has started. */
 import type { PeerTransport } from '../../base/system/network.ts';
-import type { RemoteAccess } from '../segments/tiering/remoteAccess.ts';
-import type { Tiering } from '../segments/tiering/tiering.ts';
+import type { RemoteAccess } from '../tiering/remoteAccess.ts';
+import type { Tiering } from '../backup/storeJobs.ts';
 import type { DiskIdentity } from '../storage/types.ts';
 import type { TransactionParts } from '../segments/transactions/transactionParts.ts';
 import type { ReplicaPlace } from '../state/types.ts';
@@ -18,9 +18,9 @@ import type { Heartbeat } from '../segments/heartbeat.ts';
 import type { DiskSpace } from '../segments/diskSpace.ts';
 import type { SegmentManager } from '../segments/lead/segmentManager.ts';
 import type { Controller } from '../controller/controller.ts';
-import type { Repair } from '../segments/repair/repair.ts';
-import type { Scrub } from '../segments/repair/scrub.ts';
-import type { Cleaner } from '../segments/compaction/cleaner.ts';
+import type { Repair } from '../repair/repair.ts';
+import type { Scrub } from '../repair/scrub.ts';
+import type { Cleaner } from '../compaction/cleaner.ts';
 import type { Deletion } from '../segments/deletion.ts';
 import type { Health } from '../peers/health/health.ts';
 import type { Drain } from '../segments/lead/drain.ts';

@@ -4,7 +4,7 @@
  */
 import { DEFAULT_OFFSET_GAP } from '../../base/cluster/offsetGap.ts';
 import type { SeedState } from '../../protocol/peer/nodeFacts.ts';
-import type { RestoreSource } from '../rescue/backupSource.ts';
+import type { RestoreSource } from '../restore/backupSource.ts';
 import type { WalrusNodeOptions } from './nodeOptions.ts';
 
 /** The settings that decide which cluster is created, in one spelling. */

@@ -1,6 +1,6 @@
 import { beforeAll, expect, test } from '@jest/globals';
 import { TieredCluster } from '../frontends/testing/tiering/tieredCluster.ts';
-import type { RestoreSource } from '../rescue/backupSource.ts';
+import type { RestoreSource } from '../restore/backupSource.ts';
 
 const seeds = ['node-1:6001', 'node-2:6001', 'node-3:6001'];
 const original = new TieredCluster({ nodeCount: 1 });

@@ -1,14 +1,14 @@
 /** Assembles the background work on sealed segments, and the load meter that throttles it. */
 import { inTurns } from '../../base/scheduling/sliced.ts';
 import { REPLICA_REPORT } from '../../protocol/peer/replicaReport.ts';
-import { Cleaner } from '../segments/compaction/cleaner.ts';
-import type { CleanerOptions } from '../segments/compaction/cleaner.ts';
+import { Cleaner } from '../compaction/cleaner.ts';
+import type { CleanerOptions } from '../compaction/cleaner.ts';
 import { Deletion } from '../segments/deletion.ts';
-import { Repair } from '../segments/repair/repair.ts';
-import { Scrub } from '../segments/repair/scrub.ts';
+import { Repair } from '../repair/repair.ts';
+import { Scrub } from '../repair/scrub.ts';
 import { replicaReport } from '../segments/replicaReport.ts';
-import { Tiering } from '../segments/tiering/tiering.ts';
-import type { TieringOptions } from '../segments/tiering/tiering.ts';
+import { Tiering } from '../backup/storeJobs.ts';
+import type { TieringOptions } from '../backup/storeJobs.ts';
 import type { WalrusNodeOptions } from './nodeOptions.ts';
 import type { NodeParts } from './nodeParts.ts';
 import { COLLECT_LOAD } from '../../protocol/peer/load.ts';

@@ -10,7 +10,7 @@ import { inSpecTerms } from './specTerms.ts';
 
 /** Under load, the figures differ in every pass, and each write reaches every watcher. */
 const FIGURES_KEPT_MS = 60_000;
-/** How the last words of a node begin whose restore has failed (node/rescue/backupSource.ts). */
+/** How the last words of a node begin whose restore has failed (node/restore/backupSource.ts). */
 const CANNOT_RESTORE = 'Cannot restore from';
 
 type StoreStatus = Pick<WalrusClusterStatus, 'objectStore' | 'restoredFrom'>;

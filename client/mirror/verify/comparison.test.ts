@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import { offset } from '../../../base/units.ts';
-import { keyedBatch } from '../../../node/segments/compaction/testing/keyedBatches.ts';
+import { keyedBatch } from '../../../node/compaction/testing/keyedBatches.ts';
 import { setBaseOffset } from '../../../protocol/recordBatch.ts';
 import { compareLogs } from './comparison.ts';
 import type { ReadPage } from './comparison.ts';

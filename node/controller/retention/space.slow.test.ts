@@ -25,7 +25,7 @@ const BUGS: TrialBugs = {
     trial: 'a quorum',
   },
   SnapshotNotRepaired: {
-    file: 'node/segments/repair/repair.ts',
+    file: 'node/repair/repair.ts',
     find: 'sizeBytes !== 0',
     replace: 'true',
     trial: 'repair',

@@ -8,7 +8,7 @@ import { isOfTransaction, withoutMarkers } from '../../../protocol/marker.ts';
 import { endOffsetOf, someBatch } from '../../../protocol/recordBatch.ts';
 import type { LocalRead, LogReader } from '../../log/read/logReader.ts';
 import type { PartitionName } from '../../log/router.ts';
-import type { ServerContext } from '../../start/serverContext.ts';
+import type { ServerContext } from '../../server/serverContext.ts';
 import { segmentContaining } from '../../state/queries.ts';
 import { Loading } from '../../storage/deviceReads.ts';
 import type { PartitionCursorOptions } from './partitionCursor.ts';

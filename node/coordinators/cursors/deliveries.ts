@@ -3,7 +3,7 @@ import { isWalrusError } from '../../../base/errors.ts';
 import type { Offset } from '../../../base/units.ts';
 import { CONFIRM_DELIVERY } from '../../../protocol/peer/requests.ts';
 import type { PartitionName } from '../../log/router.ts';
-import type { ServerContext } from '../../start/serverContext.ts';
+import type { ServerContext } from '../../server/serverContext.ts';
 
 const CONFIRM_TIMEOUT_MS = 1000;
 /** All attempts together take less time than the cursor waits. */

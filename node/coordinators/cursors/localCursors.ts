@@ -21,7 +21,7 @@ import { PartitionCursor } from './partitionCursor.ts';
 import type { OffsetCommitter } from '../groups/offsetCommitter.ts';
 import type { LogProgress } from '../../log/read/progress.ts';
 import type { PartitionName, Router } from '../../log/router.ts';
-import type { ServerContext } from '../../start/serverContext.ts';
+import type { ServerContext } from '../../server/serverContext.ts';
 
 /** How long a rollover waits for deliveries. Shorter than the timeout of `beforeClose` hooks. */
 const DRAIN_MS_MAX = 500;

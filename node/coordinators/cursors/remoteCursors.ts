@@ -8,7 +8,7 @@ import { TAKE_NEXT } from '../../../protocol/peer/requests.ts';
 import { Deliveries } from './deliveries.ts';
 import type { CursorRecord } from './cursorRecord.ts';
 import { asWalrusError } from '../../log/append/appender.ts';
-import type { ServerContext } from '../../start/serverContext.ts';
+import type { ServerContext } from '../../server/serverContext.ts';
 
 /** How long another node may take to respond. */
 const REQUEST_TIMEOUT_MS = 1000;

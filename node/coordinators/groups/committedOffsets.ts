@@ -22,7 +22,7 @@ import { checkGroupLevel } from './groupLevel.ts';
 import { reasonOf } from './offsetCommitter.ts';
 import type { OffsetCommitter } from './offsetCommitter.ts';
 import type { Router } from '../../log/router.ts';
-import type { ServerContext } from '../../start/serverContext.ts';
+import type { ServerContext } from '../../server/serverContext.ts';
 
 export class CommittedOffsets {
   readonly #context: ServerContext;

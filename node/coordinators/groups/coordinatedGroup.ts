@@ -10,7 +10,7 @@ import type { LogIndex } from '../../../base/units.ts';
 import type { CommandOf } from '../../state/commands.ts';
 import { groupRecordOf } from '../../state/groupQueries.ts';
 import { MAX_COMMAND_PAYLOAD_BYTES } from '../../state/limits.ts';
-import type { ServerContext } from '../../start/serverContext.ts';
+import type { ServerContext } from '../../server/serverContext.ts';
 import { AssignedGroup, type AssignedGroupOptions } from './assigned/assignedGroup.ts';
 import { toConsumerGroup } from './assigned/conversion.ts';
 import type { Group, GroupMemory, StoredGroup } from './group.ts';

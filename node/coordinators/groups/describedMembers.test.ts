@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import { WalrusError } from '../../../base/errors.ts';
 import type { Router } from '../../log/router.ts';
-import type { ServerContext } from '../../start/serverContext.ts';
+import type { ServerContext } from '../../server/serverContext.ts';
 import { DescribedMembers } from './describedMembers.ts';
 import type { GroupCoordinator } from './groupCoordinator.ts';
 

@@ -3,7 +3,7 @@ import { WalrusError, isWalrusError } from '../../../base/errors.ts';
 import type { GroupMember } from '../../../protocol/client/describeGroup.ts';
 import type { MemberPartitions } from '../../../protocol/client/joinGroup.ts';
 import { GROUP_MEMBERS } from '../../../protocol/peer/groups.ts';
-import type { ServerContext } from '../../start/serverContext.ts';
+import type { ServerContext } from '../../server/serverContext.ts';
 import type { Router } from '../../log/router.ts';
 import type { DescribedMember } from './group.ts';
 import type { GroupCoordinator } from './groupCoordinator.ts';

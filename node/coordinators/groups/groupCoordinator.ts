@@ -22,7 +22,7 @@ import { type HeartbeatResult, MEMBER_EPOCH, type MemberHeartbeat } from './assi
 import type { JoinRequest, JoinResult, SyncRequest, SyncResult } from './classic/messages.ts';
 import { groupTypeOf } from './groupType.ts';
 import { OffsetCommitter, reasonOf } from './offsetCommitter.ts';
-import type { ServerContext } from '../../start/serverContext.ts';
+import type { ServerContext } from '../../server/serverContext.ts';
 import { CoordinatedGroup } from './coordinatedGroup.ts';
 import { createCoordinatorChooser } from './coordinatorChoice.ts';
 import { SurplusGroups } from './surplusGroups.ts';

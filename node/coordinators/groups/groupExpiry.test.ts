@@ -7,7 +7,7 @@ import { logIndex, nodeId } from '../../../base/units.ts';
 import type { Command, OffsetsCommit } from '../../state/commands.ts';
 import { isFullFor } from '../../state/groupQueries.ts';
 import { TestCluster, createTopic, place, plan } from '../../state/testing/fixture.ts';
-import type { ServerContext } from '../../start/serverContext.ts';
+import type { ServerContext } from '../../server/serverContext.ts';
 import { OffsetCommitter } from './offsetCommitter.ts';
 import { GroupExpiry } from './groupExpiry.ts';
 import { checkGroupLevel, commitCommandOf } from './groupLevel.ts';

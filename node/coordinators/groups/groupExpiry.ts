@@ -16,7 +16,7 @@ import {
 } from '../../state/groupQueries.ts';
 import { maxGroupsAt } from '../../state/limits.ts';
 import { appliedPolicy } from '../../state/policies.ts';
-import type { ServerContext } from '../../start/serverContext.ts';
+import type { ServerContext } from '../../server/serverContext.ts';
 
 /** How often the metadata leader looks for idle groups. */
 const PASS_MS = 60_000;

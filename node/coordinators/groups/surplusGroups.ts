@@ -5,7 +5,7 @@
  */
 import { supports } from '../../../base/cluster/features.ts';
 import type { NodeId } from '../../../base/units.ts';
-import type { ServerContext } from '../../start/serverContext.ts';
+import type { ServerContext } from '../../server/serverContext.ts';
 import type { CoordinatedGroup } from './coordinatedGroup.ts';
 import { createCoordinatorChooser } from './coordinatorChoice.ts';
 

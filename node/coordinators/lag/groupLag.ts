@@ -4,7 +4,7 @@ import type { Unread } from '../../../protocol/peer/lag.ts';
 import type { GroupLagReport } from '../../metrics/metrics.ts';
 import { nextReadable, partitionRecord } from '../../state/queries.ts';
 import type { DescribedMembers } from '../groups/describedMembers.ts';
-import type { ServerContext } from '../../start/serverContext.ts';
+import type { ServerContext } from '../../server/serverContext.ts';
 import { groupNotFound } from '../groups/committedOffsets.ts';
 import type { LogReader } from '../../log/read/logReader.ts';
 import type { Router } from '../../log/router.ts';

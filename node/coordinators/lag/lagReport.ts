@@ -10,7 +10,7 @@ import type { GroupLagReport, GroupTopicLag } from '../../metrics/metrics.ts';
 import type { NodeParts } from '../../start/nodeParts.ts';
 import { nextReadable } from '../../state/queries.ts';
 import type { GroupPosition, GroupPositions } from '../../state/types.ts';
-import type { ServerContext } from '../../start/serverContext.ts';
+import type { ServerContext } from '../../server/serverContext.ts';
 import { queueReportOf } from '../shares/queueReport.ts';
 import type { Unread } from '../../../protocol/peer/lag.ts';
 import type { DescribedMembers } from '../groups/describedMembers.ts';

@@ -7,7 +7,7 @@ import type { Offset, SegmentId } from '../../../base/units.ts';
 import { offset } from '../../../base/units.ts';
 import { FIRST_UNREAD, UNREAD_RECORDS } from '../../../protocol/peer/lag.ts';
 import type { Unread } from '../../../protocol/peer/lag.ts';
-import type { ServerContext } from '../../start/serverContext.ts';
+import type { ServerContext } from '../../server/serverContext.ts';
 import type { PartitionName, Router } from '../../log/router.ts';
 
 /** How long all leaders together may take. */

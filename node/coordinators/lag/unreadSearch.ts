@@ -16,7 +16,7 @@ import {
 } from '../../../protocol/recordBatch.ts';
 import type { LogReader } from '../../log/read/logReader.ts';
 import type { PartitionName, Router } from '../../log/router.ts';
-import type { ServerContext } from '../../start/serverContext.ts';
+import type { ServerContext } from '../../server/serverContext.ts';
 import { nextReadable, partitionRecord, segmentContaining } from '../../state/queries.ts';
 import { estimatedTimeOf } from '../../state/tiering/remoteLog.ts';
 import { Loading } from '../../storage/deviceReads.ts';

@@ -6,7 +6,7 @@ import { KAFKA_APIS } from '../../../protocol/kafka/messages/index.ts';
 import { ClientStream } from '../../frontends/clientStream.ts';
 import { QueueCluster } from '../../frontends/testing/queueCluster.ts';
 import { ResponseMemory } from '../../log/read/responseMemory.ts';
-import { keyedBatch } from '../../segments/compaction/testing/keyedBatches.ts';
+import { keyedBatch } from '../../compaction/testing/keyedBatches.ts';
 import { SimBinaryClient } from '../../sim/simBinaryClient.ts';
 import { clientAddressOf } from '../../sim/simClients.ts';
 import { jobsIn } from '../../sim/workloads/jobQueue.ts';

@@ -2,7 +2,7 @@
 import { logIndex, offset } from '../../../base/units.ts';
 import type { QueuePartition } from '../../../protocol/client/queues.ts';
 import type { Router } from '../../log/router.ts';
-import type { ServerContext } from '../../start/serverContext.ts';
+import type { ServerContext } from '../../server/serverContext.ts';
 import { countWithoutHoles } from '../../state/gaps.ts';
 import { nextReadable } from '../../state/queries.ts';
 import {

@@ -9,7 +9,7 @@ import { type NewRecord, RecordBatchBuilder } from '../../../protocol/recordBatc
 import { RecordIterator } from '../../../protocol/recordIterator.ts';
 import type { Appender } from '../../log/append/appender.ts';
 import type { Authorizer } from '../../security/authorizer.ts';
-import type { ServerContext } from '../../start/serverContext.ts';
+import type { ServerContext } from '../../server/serverContext.ts';
 import type { ShareName } from '../../state/shares.ts';
 import { type ChunkRecord, batchesOf, recordsFrom } from './chunk.ts';
 import type { ShareLog } from './shareLog.ts';

@@ -2,7 +2,7 @@
 import { expect, test } from '@jest/globals';
 import { APIS } from '../../../protocol/client/apis.ts';
 import { QueueCluster } from '../../frontends/testing/queueCluster.ts';
-import { keyedBatch } from '../../segments/compaction/testing/keyedBatches.ts';
+import { keyedBatch } from '../../compaction/testing/keyedBatches.ts';
 import { STORE_MS_MAX } from './shareStore.ts';
 
 const CASES = [1, 2, 3].flatMap((seed) => [

@@ -3,7 +3,7 @@ import { assertDefined } from '../../../base/assert.ts';
 import { totalBacklogOf } from '../../../protocol/client/queues.ts';
 import type { Router } from '../../log/router.ts';
 import type { QueueBacklog } from '../../metrics/metrics.ts';
-import type { ServerContext } from '../../start/serverContext.ts';
+import type { ServerContext } from '../../server/serverContext.ts';
 import { backlogOf, sharesWithAdded } from './backlog.ts';
 
 /** Sums up by group and topic. Of too many groups, it takes those that were used last. */

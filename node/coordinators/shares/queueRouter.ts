@@ -30,7 +30,7 @@ import type { FetchServices } from '../../log/read/fetchState.ts';
 import { orWaitsEnd } from '../../log/read/longPoll.ts';
 import type { Reservation } from '../../log/read/responseBudget.ts';
 import type { Router } from '../../log/router.ts';
-import type { ServerContext } from '../../start/serverContext.ts';
+import type { ServerContext } from '../../server/serverContext.ts';
 import type { ShareName } from '../../state/shares.ts';
 import { shareSettingsOf } from '../groups/groupSettings.ts';
 import type { LocalShares } from './localShares.ts';

@@ -11,7 +11,7 @@ import type { GroupConfigChange, ResetQueueRequest } from '../../../protocol/cli
 import type { FetchServices } from '../../log/read/fetchState.ts';
 import type { OffsetLookup } from '../../log/read/offsetLookup.ts';
 import type { Router } from '../../log/router.ts';
-import type { ServerContext } from '../../start/serverContext.ts';
+import type { ServerContext } from '../../server/serverContext.ts';
 import type { Command } from '../../state/commands.ts';
 import { checkLevel } from '../../state/featureLevel.ts';
 import { hasGroup } from '../../state/groupQueries.ts';

@@ -9,7 +9,7 @@ import { asWalrusError } from '../../log/append/appender.ts';
 import type { Fetcher } from '../../log/read/fetcher.ts';
 import { ResponseBudget } from '../../log/read/responseBudget.ts';
 import type { PartitionName } from '../../log/router.ts';
-import type { ServerContext } from '../../start/serverContext.ts';
+import type { ServerContext } from '../../server/serverContext.ts';
 import { type DeliveryChunk, chunkOf } from './chunk.ts';
 
 const READ_BYTES = 256 * KIB;

@@ -17,7 +17,7 @@ import {
 } from '../../../protocol/client/queues.ts';
 import { asWalrusError } from '../../log/append/appender.ts';
 import type { LogProgress } from '../../log/read/progress.ts';
-import type { ServerContext } from '../../start/serverContext.ts';
+import type { ServerContext } from '../../server/serverContext.ts';
 import { RUNNING_JOBS_MS_MAX } from '../../state/lockHosts.ts';
 import { partitionRecord } from '../../state/queries.ts';
 import { type ShareName, type ShareProgress, keptIn, startOffsetOf } from '../../state/shares.ts';

@@ -4,7 +4,7 @@
 import { sleep } from '../../../base/system/clock.ts';
 import { isWalrusError } from '../../../base/errors.ts';
 import { ProposalBatcher } from '../../metadata/proposalBatcher.ts';
-import type { ServerContext } from '../../start/serverContext.ts';
+import type { ServerContext } from '../../server/serverContext.ts';
 import { lockPrefixOf } from '../../state/lockHosts.ts';
 import type { FailureChanges, ShareProgress, ShareUpdate } from '../../state/shares.ts';
 import { isLocked } from './shareWindow.ts';

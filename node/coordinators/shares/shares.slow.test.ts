@@ -16,7 +16,7 @@ import { jobsIn } from '../../sim/workloads/jobQueue.ts';
 import { SecuredNode } from '../../frontends/testing/securedNode.ts';
 import { EVICTED, TieredCluster } from '../../frontends/testing/tiering/tieredCluster.ts';
 import { onGroup, onTopic } from '../../security/guard.ts';
-import { keyedBatch } from '../../segments/compaction/testing/keyedBatches.ts';
+import { keyedBatch } from '../../compaction/testing/keyedBatches.ts';
 import { limitUsageOf } from '../../services/admin/limitUsage.ts';
 import { blockedQueuesOf } from './blockedQueues.ts';
 import { ShareReads } from './shareLog.ts';

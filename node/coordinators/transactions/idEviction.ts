@@ -5,7 +5,7 @@
  */
 import { inTurns, sortedInSlices, visitEach } from '../../../base/scheduling/sliced.ts';
 import type { Sliced } from '../../../base/scheduling/sliced.ts';
-import type { ServerContext } from '../../start/serverContext.ts';
+import type { ServerContext } from '../../server/serverContext.ts';
 import { maxTransactionalIdsAt } from '../../state/limits.ts';
 import type { TransactionalId } from '../../state/transactions.ts';
 

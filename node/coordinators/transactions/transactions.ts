@@ -8,7 +8,7 @@ import { transactionalIdProblem } from '../../../base/cluster/producerIds.ts';
 import { quoted } from '../../../base/text/quoting.ts';
 import { logIndex } from '../../../base/units.ts';
 import type { PartitionName, Router } from '../../log/router.ts';
-import type { ServerContext } from '../../start/serverContext.ts';
+import type { ServerContext } from '../../server/serverContext.ts';
 import type { CommittedOffset } from '../../state/commands.ts';
 import { maxTransactionTimeoutAt } from '../../state/limits.ts';
 import { currentNumberOf, hasPartition } from '../../state/transactions.ts';

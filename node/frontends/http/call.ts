@@ -10,7 +10,7 @@ import { ResponseBudget } from '../../log/read/responseBudget.ts';
 import type { Principal } from '../../security/principal.ts';
 import type { Rate } from '../../security/quotas/usage.ts';
 import type { Services } from '../../services/services.ts';
-import { OVERLOADED_MESSAGE } from '../../start/serverContext.ts';
+import { OVERLOADED_MESSAGE } from '../../server/serverContext.ts';
 import type { SharedByConnections } from '../connection.ts';
 import type { Capacity, RequestClass } from './capacity.ts';
 import type { Exchange, HttpApiOptions } from './exchange.ts';

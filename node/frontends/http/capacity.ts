@@ -3,7 +3,7 @@ import { WalrusError } from '../../../base/errors.ts';
 import { KeyedSemaphore } from '../../../base/scheduling/keyedSemaphore.ts';
 import { MemoryPool } from '../../../base/scheduling/memoryPool.ts';
 import { MIB } from '../../../base/units.ts';
-import type { FrontendContext } from '../../start/serverContext.ts';
+import type { FrontendContext } from '../../server/serverContext.ts';
 import type { SpillFile, SpilledMessage } from '../load/spillFile.ts';
 
 const CLASSES = {

@@ -2,7 +2,7 @@
 import { ByteWriter } from '../../../base/binary/bytes.ts';
 import type { MemoryPool } from '../../../base/scheduling/memoryPool.ts';
 import { OWN_BYTES_MAX } from '../../../base/scheduling/transferMemory.ts';
-import { OVERLOADED_MESSAGE } from '../../start/serverContext.ts';
+import { OVERLOADED_MESSAGE } from '../../server/serverContext.ts';
 import type { SpilledMessage } from '../load/spillFile.ts';
 import type { Capacity } from './capacity.ts';
 

@@ -8,7 +8,7 @@ import { OAUTHBEARER, bearerMessage } from '../../../protocol/oauthBearer.ts';
 import { Authenticator } from '../../security/authenticator.ts';
 import { Principal } from '../../security/principal.ts';
 import { WalrusError } from '../../../base/errors.ts';
-import type { ServerLimits } from '../../start/serverContext.ts';
+import type { ServerLimits } from '../../server/serverContext.ts';
 import { fetchFrom, produceOf } from '../testing/ordersRequests.ts';
 import { SecuredNode } from '../testing/securedNode.ts';
 import { SERVED } from './handlers.ts';

@@ -2,7 +2,7 @@
 import { afterEach, expect, test } from '@jest/globals';
 import { APIS } from '../../../protocol/client/apis.ts';
 import { KAFKA_APIS } from '../../../protocol/kafka/messages/index.ts';
-import { keyedBatch } from '../../segments/compaction/testing/keyedBatches.ts';
+import { keyedBatch } from '../../compaction/testing/keyedBatches.ts';
 import { CALM_NETWORK } from '../../sim/simNetwork.ts';
 import { unsealedSegment } from '../../state/queries.ts';
 import { ConfiguredCluster } from '../testing/configuredCluster.ts';

@@ -8,7 +8,7 @@ import {
   splitBatches,
   walkBatches,
 } from '../../../protocol/recordBatch.ts';
-import { keyedBatch } from '../../segments/compaction/testing/keyedBatches.ts';
+import { keyedBatch } from '../../compaction/testing/keyedBatches.ts';
 import { ConfiguredCluster } from '../testing/configuredCluster.ts';
 import { KafkaTransactor } from '../testing/kafkaTransactor.ts';
 

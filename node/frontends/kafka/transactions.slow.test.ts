@@ -4,7 +4,7 @@ import { KAFKA_ERROR as K } from '../../../protocol/kafka/errors.ts';
 import { KAFKA_APIS } from '../../../protocol/kafka/messages/index.ts';
 import { withoutMarkers } from '../../../protocol/marker.ts';
 import { endOffsetOf } from '../../../protocol/recordBatch.ts';
-import { keyedBatch, recordsIn } from '../../segments/compaction/testing/keyedBatches.ts';
+import { keyedBatch, recordsIn } from '../../compaction/testing/keyedBatches.ts';
 import { checkInvariants } from '../../state/invariants.ts';
 import { ConfiguredCluster } from '../testing/configuredCluster.ts';
 import type { Configs } from '../testing/configuredCluster.ts';

@@ -10,7 +10,7 @@ import { assert } from '../../../base/assert.ts';
 import { SMALL_BYTES_MAX } from '../../../base/scheduling/transferMemory.ts';
 import { PROMPT_MS_MAX } from '../../../base/scheduling/transferPace.ts';
 import type { Clock } from '../../../base/system/clock.ts';
-import type { Budget, FrontendContext } from '../../start/serverContext.ts';
+import type { Budget, FrontendContext } from '../../server/serverContext.ts';
 import { WriteWindow } from './writeWindow.ts';
 
 /** How long the window stays reserved for a request that is arriving. The disks idle meanwhile. */

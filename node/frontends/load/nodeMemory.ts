@@ -14,7 +14,7 @@ import {
 } from '../../../base/scheduling/transferPace.ts';
 import { resetStream } from '../../../base/system/network.ts';
 import type { ByteStream } from '../../../base/system/network.ts';
-import type { FrontendContext } from '../../start/serverContext.ts';
+import type { FrontendContext } from '../../server/serverContext.ts';
 import { AdmissionQueue } from './admissionQueue.ts';
 import { type SpillContext, SpillFile } from './spillFile.ts';
 

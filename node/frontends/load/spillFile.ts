@@ -8,7 +8,7 @@ import { WalrusError, isWalrusError } from '../../../base/errors.ts';
 import { OWN_BYTES_MAX } from '../../../base/scheduling/transferMemory.ts';
 import { IDLE_MS_MAX } from '../../../base/scheduling/transferPace.ts';
 import type { ScratchFile } from '../../../base/system/scratchFile.ts';
-import type { FrontendContext } from '../../start/serverContext.ts';
+import type { FrontendContext } from '../../server/serverContext.ts';
 
 /** The file is at most the memory limit times this, and the free space divided by this. */
 const SIZE_FACTOR = 16;

@@ -4,7 +4,7 @@
  */
 import { assertDefined } from '../../../base/assert.ts';
 import { KAFKA_APIS } from '../../../protocol/kafka/messages/index.ts';
-import { keyedBatch } from '../../segments/compaction/testing/keyedBatches.ts';
+import { keyedBatch } from '../../compaction/testing/keyedBatches.ts';
 import type { ConfiguredCluster } from './configuredCluster.ts';
 
 const { AddOffsetsToTxn, AddPartitionsToTxn, EndTxn, InitProducerId, Produce, TxnOffsetCommit } =

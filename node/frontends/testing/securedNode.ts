@@ -32,7 +32,7 @@ import { SimClock, SimProcess } from '../../sim/simProcess.ts';
 import type { MutableMetadata } from '../../state/mutableMetadata.ts';
 import type { AccessOptions } from '../../security/authorizer.ts';
 import { AuditLog } from '../../security/auditLog.ts';
-import type { ServerLimits } from '../../start/serverContext.ts';
+import type { ServerLimits } from '../../server/serverContext.ts';
 import { AccessAdmin } from '../../services/admin/accessAdmin.ts';
 
 const REFUSALS = ['NOT_AUTHORIZED', 'AUTHENTICATION_FAILED', 'CONNECTION_FAILED'] as const;

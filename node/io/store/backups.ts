@@ -6,23 +6,23 @@ import { sleep } from '../../../base/system/clock.ts';
 import { WalrusError } from '../../../base/errors.ts';
 import type { ObjectStore, OpenStore, StoreReader } from '../../../base/system/objectStore.ts';
 import type { NodeSettings } from '../../config/settings.ts';
-import { listPoints } from '../../rescue/backupSource.ts';
-import type { ListedBackup, RestoreSource } from '../../rescue/backupSource.ts';
+import { listPoints } from '../../restore/backupSource.ts';
+import type { ListedBackup, RestoreSource } from '../../restore/backupSource.ts';
 import { RAFT_DIRECTORY } from '../../rescue/markers.ts';
 import { OverlayDisk } from '../../rescue/overlayDisk.ts';
-import { reportOn } from '../../rescue/restore.ts';
-import type { RestoreReport } from '../../rescue/restore.ts';
+import { reportOn } from '../../restore/restore.ts';
+import type { RestoreReport } from '../../restore/restore.ts';
 import { hasMetadata } from '../../rescue/storedMetadata.ts';
-import { verifyBackup } from '../../rescue/verifyBackup.ts';
-import type { VerifiedReport, VerifyOptions } from '../../rescue/verifyBackup.ts';
-import { patientStore } from '../../start/backupRestore.ts';
+import { verifyBackup } from '../../restore/verifyBackup.ts';
+import type { VerifiedReport, VerifyOptions } from '../../restore/verifyBackup.ts';
+import { patientStore } from '../../restore/backupRestore.ts';
 import { restoreSourceOf } from '../../start/nodeOptions.ts';
 import { RealClock } from '../realClock.ts';
 import { RealDisk } from '../realDisk.ts';
 import { RealStores } from './realStores.ts';
 
 export type { RestoreReport, VerifiedReport };
-export { emptyTotals } from '../../segments/backup/objectAudit.ts';
+export { emptyTotals } from '../../backup/objectAudit.ts';
 
 /** The backups that the settings could restore. @throws {WalrusError} A `storeError`. */
 export function backupsIn(settings: NodeSettings): Promise<ListedBackup[]> {

@@ -3,7 +3,7 @@ import type { Timer } from '../../../base/system/clock.ts';
 import { WalrusError } from '../../../base/errors.ts';
 import { innerMap } from '../../../base/innerMap.ts';
 import type { MetadataChange } from '../../state/change.ts';
-import type { ServerContext } from '../../start/serverContext.ts';
+import type { ServerContext } from '../../server/serverContext.ts';
 import { topicNotFound } from '../router.ts';
 import type { PartitionName, Router } from '../router.ts';
 import { IncomingRuns } from './incomingRuns.ts';

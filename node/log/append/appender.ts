@@ -10,7 +10,7 @@ import { BATCH_HEADER_BYTES, producerIdOf, recordsCountOf } from '../../../proto
 import type { AppendQueues } from './appendQueues.ts';
 import { releasedError } from './stall.ts';
 import type { Append, AppendDone } from './queuedBatch.ts';
-import type { ServerContext } from '../../start/serverContext.ts';
+import type { ServerContext } from '../../server/serverContext.ts';
 import type { Router } from '../router.ts';
 import { admitBatches, admitMirrored } from './topicPolicy.ts';
 import type { AppendMirroredRequest } from '../../../protocol/client/mirrors.ts';

@@ -4,7 +4,7 @@ import { WalrusError, isWalrusError } from '../../../base/errors.ts';
 import type { NodeId } from '../../../base/units.ts';
 import { FLUSH_PARTITION } from '../../../protocol/peer/forwarding.ts';
 import type { FlushRequest } from '../../../protocol/peer/forwarding.ts';
-import type { ServerContext } from '../../start/serverContext.ts';
+import type { ServerContext } from '../../server/serverContext.ts';
 import { isAwaited } from '../outage.ts';
 
 /** After this, the batches that wait are rejected. It is Java's `delivery.timeout.ms`. */

@@ -7,7 +7,7 @@ import { MESSAGE_KIND } from '../../../protocol/peer/envelope.ts';
 import { FLUSH_PARTITION } from '../../../protocol/peer/forwarding.ts';
 import { HEARTBEAT } from '../../../protocol/peer/requests.ts';
 import { ConfiguredCluster } from '../../frontends/testing/configuredCluster.ts';
-import { keyedBatch } from '../../segments/compaction/testing/keyedBatches.ts';
+import { keyedBatch } from '../../compaction/testing/keyedBatches.ts';
 import { unsealedSegment } from '../../state/queries.ts';
 import { FLUSH_WAIT_MS_MAX } from './flushRequests.ts';
 

@@ -13,7 +13,7 @@ import { InProgress } from '../../../base/scheduling/inProgress.ts';
 import { MIB } from '../../../base/units.ts';
 import { FLUSH_PARTITION } from '../../../protocol/peer/forwarding.ts';
 import type { FlushRequest } from '../../../protocol/peer/forwarding.ts';
-import type { ServerContext } from '../../start/serverContext.ts';
+import type { ServerContext } from '../../server/serverContext.ts';
 import { LeaderMoves } from '../leaderMoves.ts';
 import { isAwaited } from '../outage.ts';
 import type { PartitionName } from '../router.ts';

@@ -10,7 +10,7 @@ import { ORDERED_APPEND } from '../../../protocol/peer/forwarding.ts';
 import type { OrderedAppend, BatchVerdict } from '../../../protocol/peer/forwarding.ts';
 import { batchError, validateBatch } from '../../../protocol/recordBatch.ts';
 import type { MetadataChange } from '../../state/change.ts';
-import type { ServerContext } from '../../start/serverContext.ts';
+import type { ServerContext } from '../../server/serverContext.ts';
 import { RunReceiver, obsolete } from './runReceiver.ts';
 import type { OnVerdict } from './leaderAppend.ts';
 

@@ -8,7 +8,7 @@ import { isOfTransaction } from '../../../protocol/marker.ts';
 import type { BatchVerdict, OrderedAppend } from '../../../protocol/peer/forwarding.ts';
 import { recordsCountOf } from '../../../protocol/recordBatch.ts';
 import type { BatchAdmission } from '../../segments/transactions/markerWriter.ts';
-import type { ServerContext } from '../../start/serverContext.ts';
+import type { ServerContext } from '../../server/serverContext.ts';
 import type { PartitionName } from '../router.ts';
 import { ackLevelOf, stampBatch } from './topicPolicy.ts';
 

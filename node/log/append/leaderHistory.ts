@@ -1,7 +1,7 @@
 /** Remembers which nodes were a partition's advertised leader lately, for handovers (O7). */
 import { innerMap } from '../../../base/innerMap.ts';
 import type { NodeId, SegmentId } from '../../../base/units.ts';
-import type { ServerContext } from '../../start/serverContext.ts';
+import type { ServerContext } from '../../server/serverContext.ts';
 import type { MetadataChange } from '../../state/change.ts';
 import { isUnsealed } from '../../state/queries.ts';
 import type { SegmentRecord } from '../../state/types.ts';

@@ -4,7 +4,7 @@ import type { SegmentId } from '../../../base/units.ts';
 import { LEADER_PRODUCERS } from '../../../protocol/peer/producers.ts';
 import type { ProducerEntry } from '../../replication/producerEntry.ts';
 import { decodeSnapshot } from '../../replication/producerSnapshot.ts';
-import type { ServerContext } from '../../start/serverContext.ts';
+import type { ServerContext } from '../../server/serverContext.ts';
 import type { PartitionName, Router } from '../router.ts';
 
 const REQUEST_TIMEOUT_MS = 2000;

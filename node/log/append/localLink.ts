@@ -4,7 +4,7 @@
  * in its queue (O1, O2).
  */
 import { isWalrusError, type WalrusError } from '../../../base/errors.ts';
-import type { ServerContext } from '../../start/serverContext.ts';
+import type { ServerContext } from '../../server/serverContext.ts';
 import type { SegmentRecord } from '../../state/types.ts';
 import {
   admissionOf,

@@ -11,7 +11,7 @@
 import { WalrusError } from '../../../base/errors.ts';
 import { isLasting, lastingFailure } from '../../../base/scheduling/lastingFailure.ts';
 import type { BatchVerdict } from '../../../protocol/peer/forwarding.ts';
-import type { ServerContext } from '../../start/serverContext.ts';
+import type { ServerContext } from '../../server/serverContext.ts';
 import { unsealedSegment } from '../../state/queries.ts';
 import { isAwaited, whyNoQuorum, whyOffline } from '../outage.ts';
 import type { Leadership, PartitionName, Router } from '../router.ts';

@@ -3,7 +3,7 @@ import type { Timer } from '../../../base/system/clock.ts';
 import { isWalrusError } from '../../../base/errors.ts';
 import { innerMap } from '../../../base/innerMap.ts';
 import { REPORT_PROTOCOLS } from '../../../protocol/peer/forwarding.ts';
-import type { ServerContext } from '../../start/serverContext.ts';
+import type { ServerContext } from '../../server/serverContext.ts';
 import type { PartitionName } from '../router.ts';
 
 /** The pause between two reports. Without writes, there are none. */

@@ -12,7 +12,7 @@ import { stampProducer } from '../../../protocol/producerStamp.ts';
 import type { ProducerIds } from './producerIds.ts';
 import type { AppendQueues } from './appendQueues.ts';
 import type { PartitionName, Router } from '../router.ts';
-import type { ServerContext } from '../../start/serverContext.ts';
+import type { ServerContext } from '../../server/serverContext.ts';
 import type { PutHabit } from './gathering.ts';
 
 /** How long to wait for a response before a batch is sent again. */

@@ -8,7 +8,7 @@ import { WalrusError } from '../../../base/errors.ts';
 import { recompress } from '../../../protocol/compression/recompress.ts';
 import { compressionOf } from '../../../protocol/recordBatch.ts';
 import type { Compression } from '../../../protocol/recordBatch.ts';
-import type { ServerContext } from '../../start/serverContext.ts';
+import type { ServerContext } from '../../server/serverContext.ts';
 import { topicNotFound } from '../router.ts';
 import type { PartitionName } from '../router.ts';
 import { codecOf, storedFormOf } from './topicPolicy.ts';

@@ -3,7 +3,7 @@ import { WalrusError } from '../../../base/errors.ts';
 import { FRAME_LIMIT_BYTES_MAX, recordSizeAdvice } from '../../../base/net/frameLimit.ts';
 import { REQUEST_OVERHEAD_BYTES } from '../../../protocol/client/recordRoom.ts';
 import { settingsOf } from '../../state/queries.ts';
-import type { ServerContext, ServerLimits } from '../../start/serverContext.ts';
+import type { ServerContext, ServerLimits } from '../../server/serverContext.ts';
 
 /** The largest text or binary request to a topic. It must fit into its connection's memory. */
 export function frameLimitFor(limits: ServerLimits, maxRecordBytes = 0): number {

@@ -9,7 +9,7 @@
 import type { Timer } from '../../../base/system/clock.ts';
 import { WalrusError, isWalrusError } from '../../../base/errors.ts';
 import type { OrderedAppend, BatchVerdict } from '../../../protocol/peer/forwarding.ts';
-import type { ServerContext } from '../../start/serverContext.ts';
+import type { ServerContext } from '../../server/serverContext.ts';
 import {
   admissionOf,
   appendAsLeader,

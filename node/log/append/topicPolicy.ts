@@ -19,7 +19,7 @@ import {
 import type { Compression } from '../../../protocol/recordBatch.ts';
 import type { AckLevel } from '../../replication/pendingAppends.ts';
 import { settingsOf } from '../../state/queries.ts';
-import type { ServerContext } from '../../start/serverContext.ts';
+import type { ServerContext } from '../../server/serverContext.ts';
 import { recordTooLarge } from './recordLimit.ts';
 import { checkRecordRules } from './recordRules.ts';
 import type { RecordRule } from './recordRules.ts';

@@ -6,7 +6,7 @@ import type { PartitionEnd } from './highWatermarks.ts';
 import type { LogReader } from './logReader.ts';
 import type { LogProgress } from './progress.ts';
 import type { Holder, Router } from '../router.ts';
-import type { ServerContext } from '../../start/serverContext.ts';
+import type { ServerContext } from '../../server/serverContext.ts';
 
 export const NO_BATCHES = new Uint8Array(0);
 

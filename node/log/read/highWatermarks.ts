@@ -16,7 +16,7 @@ import { SEGMENT_ENDS, STABLE_ENDS } from '../../../protocol/peer/watermarks.ts'
 import type { SegmentEnd } from '../../../protocol/peer/watermarks.ts';
 import { nextBaseOffset, partitionRecord, unsealedSegment } from '../../state/queries.ts';
 import type { PartitionRecord, SegmentRecord } from '../../state/types.ts';
-import type { ServerContext } from '../../start/serverContext.ts';
+import type { ServerContext } from '../../server/serverContext.ts';
 import type { PartitionName, Router } from '../router.ts';
 import { SharedConfirmations } from './sharedConfirmations.ts';
 

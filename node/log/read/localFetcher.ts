@@ -3,7 +3,7 @@ import { WalrusError, isWalrusError } from '../../../base/errors.ts';
 import { MIB, offset } from '../../../base/units.ts';
 import type { Offset } from '../../../base/units.ts';
 import type { FetchPartition, FetchedPartition } from '../../../protocol/client/fetch.ts';
-import { isFound } from '../../segments/tiering/cachedObjects.ts';
+import { isFound } from '../../tiering/cachedObjects.ts';
 import { Loading } from '../../storage/deviceReads.ts';
 import { partitionNotFound } from './logReader.ts';
 import type { LocalRead } from './logReader.ts';

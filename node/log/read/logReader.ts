@@ -24,7 +24,7 @@ import type { PartitionRecord, ReplicaPlace, SegmentRecord } from '../../state/t
 import type { ReadResult } from '../../storage/types.ts';
 import { HighWatermarks } from './highWatermarks.ts';
 import type { PartitionName, Router } from '../router.ts';
-import type { ServerContext } from '../../start/serverContext.ts';
+import type { ServerContext } from '../../server/serverContext.ts';
 import { lowestValidOffset } from '../../state/gaps.ts';
 import { LostReads } from './lostReads.ts';
 

@@ -18,7 +18,7 @@ import type { LogProgress } from './progress.ts';
 import { scanRecords } from './recordScan.ts';
 import type { Scan, TimedOffset } from './recordScan.ts';
 import type { PartitionName, Router } from '../router.ts';
-import type { ServerContext } from '../../start/serverContext.ts';
+import type { ServerContext } from '../../server/serverContext.ts';
 import { TimeSearch } from './timeSearch.ts';
 import { endUnconfirmed } from './unconfirmedReads.ts';
 import type { FetchPartition } from '../../../protocol/client/fetch.ts';

@@ -19,7 +19,7 @@ import { localStartOf } from '../../state/tiering/remoteLog.ts';
 import type { SegmentRecord } from '../../state/types.ts';
 import type { LogReader } from './logReader.ts';
 import type { PartitionName, Router } from '../router.ts';
-import type { ServerContext } from '../../start/serverContext.ts';
+import type { ServerContext } from '../../server/serverContext.ts';
 
 const REQUEST_TIMEOUT_MS = 1000;
 /** How many bytes of a replica on another node are searched at a time. */

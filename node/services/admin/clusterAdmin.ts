@@ -22,7 +22,7 @@ import { isListed } from '../../state/mutableMetadata.ts';
 import { isMember, segmentsOnDisk } from '../../state/queries.ts';
 import { callLeader, isLeaderless } from './leaderRequests.ts';
 import type { LeaderCall } from './leaderRequests.ts';
-import type { ServerContext } from '../../start/serverContext.ts';
+import type { ServerContext } from '../../server/serverContext.ts';
 
 /** Fences and replicas take their time. */
 const SEAL_TIMEOUT_MS = 30_000;

@@ -5,7 +5,7 @@ import type { Api } from '../../../protocol/client/codec.ts';
 import type { TopClients } from '../../../protocol/client/topClients.ts';
 import { NODE_CLIENTS, NODE_TOP_CLIENTS } from '../../../protocol/peer/clients.ts';
 import { clusterView } from '../../controller/clusterView.ts';
-import type { ServerContext } from '../../start/serverContext.ts';
+import type { ServerContext } from '../../server/serverContext.ts';
 import { LocalClients, mergeClients } from './localClients.ts';
 import { heaviestFirst } from './clientUsage.ts';
 

@@ -4,7 +4,7 @@ import type { NodeId } from '../../../base/units.ts';
 import { TRAFFIC } from '../../../protocol/peer/traffic.ts';
 import type { TrafficReport } from '../../../protocol/peer/traffic.ts';
 import { clusterView } from '../../controller/clusterView.ts';
-import type { ServerContext } from '../../start/serverContext.ts';
+import type { ServerContext } from '../../server/serverContext.ts';
 
 const TIMEOUT_MS = 500;
 /** Not below the timeout, so that collections do not overlap. */

@@ -27,7 +27,7 @@ import { diskOfServer, nodeOfServer } from '../../raft/types.ts';
 import type { Member } from '../../raft/types.ts';
 import type { NodeRecord, PartitionRecord, SegmentRecord, TopicRecord } from '../../state/types.ts';
 import type { Router } from '../../log/router.ts';
-import type { ServerContext } from '../../start/serverContext.ts';
+import type { ServerContext } from '../../server/serverContext.ts';
 import { lacksReplica, replicaSetSources } from '../replicaSets.ts';
 import { describeSettings } from './settingsDescription.ts';
 

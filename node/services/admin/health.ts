@@ -10,7 +10,7 @@ import { CLUSTER_STATUS, UPGRADE } from '../../../protocol/peer/admin.ts';
 import { EVENT_LOOP } from '../../../protocol/peer/eventLoop.ts';
 import { NODE_FACTS, REACHED_BOUNDS } from '../../../protocol/peer/nodeFacts.ts';
 import { clusterView } from '../../controller/clusterView.ts';
-import type { ServerContext } from '../../start/serverContext.ts';
+import type { ServerContext } from '../../server/serverContext.ts';
 import { clusterStatusOf } from './clusterStatus.ts';
 import { within } from '../../../base/scheduling/within.ts';
 

@@ -5,7 +5,7 @@
 import { WalrusError, isWalrusError } from '../../../base/errors.ts';
 import { lastingFailure, leavesDoubt, toldAtEnd } from '../../../base/scheduling/lastingFailure.ts';
 import type { Api } from '../../../protocol/client/codec.ts';
-import type { ServerContext } from '../../start/serverContext.ts';
+import type { ServerContext } from '../../server/serverContext.ts';
 
 const RETRY_MS = 50;
 

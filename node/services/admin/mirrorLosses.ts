@@ -5,7 +5,7 @@ import type { Level5Change, MirrorChange } from '../../../base/cluster/mirrors.t
 import { WalrusError, isWalrusError } from '../../../base/errors.ts';
 import { rangeText } from '../../../protocol/admin/replication.ts';
 import { APIS } from '../../../protocol/client/apis.ts';
-import type { ServerContext } from '../../start/serverContext.ts';
+import type { ServerContext } from '../../server/serverContext.ts';
 import { hasLostMember } from '../../state/loss.ts';
 import type { IndexedMetadata } from '../../state/mutableMetadata.ts';
 import type { SegmentRecord } from '../../state/types.ts';

@@ -18,7 +18,7 @@ import { describeNodes } from '../../controller/nodeList.ts';
 import { diskOfServer, nodeOfServer } from '../../raft/types.ts';
 import type { RaftStatus } from '../../raft/types.ts';
 import { refusal } from '../../start/refusal.ts';
-import type { ServerContext } from '../../start/serverContext.ts';
+import type { ServerContext } from '../../server/serverContext.ts';
 import { callLeader, isLeaderless } from './leaderRequests.ts';
 import type { LeaderCall } from './leaderRequests.ts';
 import type { ClusterLoad } from '../../../protocol/client/describeLoad.ts';

@@ -9,11 +9,11 @@ import type {
   VerifySegmentRequest,
   VerifySegmentResponse,
 } from '../../../protocol/client/verifySegment.ts';
-import { checkPiece } from '../../segments/repair/copyCheck.ts';
+import { checkPiece } from '../../repair/copyCheck.ts';
 import { isMember } from '../../state/queries.ts';
 import type { SegmentRecord } from '../../state/types.ts';
 import type { Router } from '../../log/router.ts';
-import type { ServerContext } from '../../start/serverContext.ts';
+import type { ServerContext } from '../../server/serverContext.ts';
 
 /** For one request, also from a slow disk. */
 const LEADER_TIMEOUT_MS = 3000;

@@ -11,7 +11,7 @@ import type { DescribeSettingsResponse } from '../../../protocol/client/describe
 import { batchRoom, recordRoom } from '../../../protocol/client/recordRoom.ts';
 import { segmentAgeMaxMs } from '../../segments/lead/rollReason.ts';
 import type { Metadata } from '../../state/types.ts';
-import type { ServerLimits } from '../../start/serverContext.ts';
+import type { ServerLimits } from '../../server/serverContext.ts';
 import { frameLimitFor } from '../../log/append/recordLimit.ts';
 
 /**

@@ -32,7 +32,7 @@ import { callLeader } from './leaderRequests.ts';
 import { topicNotFound } from '../../log/router.ts';
 import type { Router } from '../../log/router.ts';
 import { storableChanges } from './settingChanges.ts';
-import type { ServerContext } from '../../start/serverContext.ts';
+import type { ServerContext } from '../../server/serverContext.ts';
 
 const LEADER_TIMEOUT_MS = 6000;
 

@@ -3,7 +3,7 @@ import { inTurns, visitEach } from '../../../base/scheduling/sliced.ts';
 import type { SegmentId } from '../../../base/units.ts';
 import { within } from '../../../base/scheduling/within.ts';
 import { committedSizes } from '../../controller/retention/committedSizes.ts';
-import type { ServerContext } from '../../start/serverContext.ts';
+import type { ServerContext } from '../../server/serverContext.ts';
 import { isListed } from '../../state/mutableMetadata.ts';
 import { remoteBytesOf } from '../../state/tiering/remoteLog.ts';
 import type { SegmentRecord } from '../../state/types.ts';

@@ -3,7 +3,7 @@ import type { LogIndex } from '../../../base/units.ts';
 import type { AwaitTopicRequest } from '../../../protocol/client/awaitTopic.ts';
 import type { MetadataChange } from '../../state/change.ts';
 import type { Reservation } from '../../log/read/responseBudget.ts';
-import type { ServerContext } from '../../start/serverContext.ts';
+import type { ServerContext } from '../../server/serverContext.ts';
 
 /** The longest time that a request waits, whatever it asks for. */
 const WAIT_MS_MAX = 60_000;

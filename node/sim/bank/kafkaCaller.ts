@@ -9,7 +9,7 @@ import { KAFKA_APIS } from '../../../protocol/kafka/messages/index.ts';
 import type { AnswerOf, SentBy } from '../../../protocol/kafka/clientFrames.ts';
 import { withoutMarkers } from '../../../protocol/marker.ts';
 import { endOffsetOf } from '../../../protocol/recordBatch.ts';
-import { recordsIn } from '../../segments/compaction/testing/keyedBatches.ts';
+import { recordsIn } from '../../compaction/testing/keyedBatches.ts';
 import type { SimPartition } from '../clientPort.ts';
 import { Violation } from '../history.ts';
 import { clientAddressOf } from '../simClients.ts';

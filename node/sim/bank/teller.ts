@@ -4,7 +4,7 @@
  */
 import { KAFKA_ERROR as K } from '../../../protocol/kafka/errors.ts';
 import { KAFKA_APIS } from '../../../protocol/kafka/messages/index.ts';
-import { keyedBatch } from '../../segments/compaction/testing/keyedBatches.ts';
+import { keyedBatch } from '../../compaction/testing/keyedBatches.ts';
 import type { SimPartition } from '../clientPort.ts';
 import { Violation } from '../history.ts';
 import type { Attempt, Write } from './books.ts';

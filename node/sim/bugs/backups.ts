@@ -1,7 +1,7 @@
 /** Planted bugs of backups. */
 import type { PlantedBug } from './types.ts';
 
-const BACKUP = 'node/segments/backup';
+const BACKUP = 'node/backup';
 const VERDICT = 'node/start/foundingVerdict.ts';
 
 export const BACKUP_BUGS: readonly PlantedBug[] = [
@@ -50,7 +50,7 @@ export const BACKUP_BUGS: readonly PlantedBug[] = [
     foundBy: ['CutWhole', 'CutPrefix', 'CutComplete', 'CutOffsets'],
     focus: 'restoredBank',
     seeds: 20,
-    changes: [{ file: 'node/rescue/restoreTails.ts', find: 'of manifest.owed', replace: 'of []' }],
+    changes: [{ file: 'node/restore/restoreTails.ts', find: 'of manifest.owed', replace: 'of []' }],
   },
   {
     name: 'CloneDeletes',

@@ -12,7 +12,7 @@ export const COMPACTION_BUGS: readonly PlantedBug[] = [
     knownSeed: 1,
     changes: [
       {
-        file: 'node/segments/compaction/pass.ts',
+        file: 'node/compaction/pass.ts',
         find: "compactor.call('index', committed, from)",
         replace: "compactor.call('index', withoutMarkers(batches), from)",
       },
@@ -28,7 +28,7 @@ export const COMPACTION_BUGS: readonly PlantedBug[] = [
     knownSeed: 1,
     changes: [
       {
-        file: 'node/segments/compaction/pass.ts',
+        file: 'node/compaction/pass.ts',
         find: "compactor.call('filter', committed)",
         replace: "compactor.call('filter', withoutMarkers(batches))",
       },
@@ -44,7 +44,7 @@ export const COMPACTION_BUGS: readonly PlantedBug[] = [
     knownSeed: 2,
     changes: [
       {
-        file: 'node/segments/compaction/compactor.ts',
+        file: 'node/compaction/compactor.ts',
         find: 'if (!map.put(record, record.offset)) return record.offset;',
         replace: 'map.put(record, record.offset);',
       },
@@ -60,7 +60,7 @@ export const COMPACTION_BUGS: readonly PlantedBug[] = [
     knownSeed: 1,
     changes: [
       {
-        file: 'node/segments/compaction/compactor.ts',
+        file: 'node/compaction/compactor.ts',
         find: 'if (offset < rules.purgeBelow) return false;',
         replace: 'if (map.get(record) === offset) return false;',
       },
@@ -76,7 +76,7 @@ export const COMPACTION_BUGS: readonly PlantedBug[] = [
     knownSeed: 1,
     changes: [
       {
-        file: 'node/segments/compaction/compactor.ts',
+        file: 'node/compaction/compactor.ts',
         find: '    if (offset < rules.purgeBelow) return false;\n',
         replace: '',
       },

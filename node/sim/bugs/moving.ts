@@ -32,12 +32,12 @@ export const MOVING_BUGS: readonly PlantedBug[] = [
     knownSeed: 2,
     changes: [
       {
-        file: 'node/segments/repair/repair.ts',
+        file: 'node/repair/repair.ts',
         find: 'else await this.#complete(segment);',
         replace: 'else if (!this.#isMove(segmentId)) await this.#complete(segment);',
       },
       {
-        file: 'node/segments/repair/copyOffer.ts',
+        file: 'node/repair/copyOffer.ts',
         find: 'if (!isWhole(replica, current)) {',
         replace:
           'if (!isWhole(replica, current) && metadata.state.moves.get(segmentId)?.to.diskId !== self.diskId) {',

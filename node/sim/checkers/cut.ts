@@ -1,5 +1,5 @@
 /** A restored cluster is its original at one point in time. */
-import type { RestoreReport } from '../../rescue/restore.ts';
+import type { RestoreReport } from '../../restore/restore.ts';
 import { ACCOUNTS, CLERKS, DEBITS, RECEIPTS } from '../bank/books.ts';
 import type { Entry } from '../bank/books.ts';
 import { Violation } from '../history.ts';

@@ -2,7 +2,7 @@
 import { assert } from '../../../base/assert.ts';
 import { isWalrusError } from '../../../base/errors.ts';
 import { offset } from '../../../base/units.ts';
-import { allPartitions } from '../../segments/tiering/partitions.ts';
+import { allPartitions } from '../../tiering/partitions.ts';
 import type { Command } from '../../state/commands.ts';
 import { countWithoutHoles, offsetBefore } from '../../state/gaps.ts';
 import { MutableMetadata } from '../../state/mutableMetadata.ts';

@@ -1,8 +1,8 @@
 /** A new cluster, on its own virtual time, that begins with a copy of a run's bucket. */
 import { SeededRandom } from '../../../base/system/random.ts';
-import { loadBackup } from '../../rescue/backupSource.ts';
-import type { RestoreSource } from '../../rescue/backupSource.ts';
-import { previewRestore } from '../../rescue/restore.ts';
+import { loadBackup } from '../../restore/backupSource.ts';
+import type { RestoreSource } from '../../restore/backupSource.ts';
+import { previewRestore } from '../../restore/restore.ts';
 import { partitionRecord } from '../../state/queries.ts';
 import { ACCOUNTS, Books } from '../bank/books.ts';
 import type { Entry, Write } from '../bank/books.ts';

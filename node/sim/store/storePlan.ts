@@ -1,7 +1,7 @@
 /** Whether a run has an object store, and how it uses it. It draws nothing from the run's plan. */
 import { SeededRandom, between, chance, pick } from '../../../base/system/random.ts';
 import { KIB } from '../../../base/units.ts';
-import type { TieringSettings } from '../../segments/tiering/settings.ts';
+import type { TieringSettings } from '../../tiering/settings.ts';
 import type { ScenarioKind } from '../scenarios.ts';
 
 /** Lower seeds hunt the planted bugs, some of which a store would hide by repairing the damage. */

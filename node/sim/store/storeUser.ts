@@ -3,8 +3,8 @@
  * changes, and the bucket is copied. In the end, each copy is restored.
  */
 import { SeededRandom, between, chance, pick } from '../../../base/system/random.ts';
-import { MANIFEST } from '../../segments/backup/cutLayout.ts';
-import { decodeChecked } from '../../segments/tiering/layout.ts';
+import { MANIFEST } from '../../backup/cutLayout.ts';
+import { decodeChecked } from '../../tiering/layout.ts';
 import { ACCOUNTS } from '../bank/books.ts';
 import type { BankWorld } from '../bank/kafkaCaller.ts';
 import type { OriginalEntry } from '../checkers/cut.ts';

@@ -1,6 +1,6 @@
 /** Writes one partition without idempotence, reads each record back, and commits its offset. */
 import { KAFKA_APIS } from '../../../protocol/kafka/messages/index.ts';
-import { keyedBatch } from '../../segments/compaction/testing/keyedBatches.ts';
+import { keyedBatch } from '../../compaction/testing/keyedBatches.ts';
 import { KafkaCaller } from '../bank/kafkaCaller.ts';
 import type { BankWorld } from '../bank/kafkaCaller.ts';
 import type { SimPartition } from '../clientPort.ts';

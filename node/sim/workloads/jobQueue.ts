@@ -7,7 +7,7 @@ import { APIS } from '../../../protocol/client/apis.ts';
 import { KAFKA_APIS } from '../../../protocol/kafka/messages/index.ts';
 import { splitBatches, walkBatches } from '../../../protocol/recordBatch.ts';
 import { RecordIterator } from '../../../protocol/recordIterator.ts';
-import { keyedBatch } from '../../segments/compaction/testing/keyedBatches.ts';
+import { keyedBatch } from '../../compaction/testing/keyedBatches.ts';
 import type { Machine } from '../simCluster.ts';
 import { machineOf } from '../stage.ts';
 import type { Actors } from './actors.ts';

@@ -9,7 +9,7 @@ import { APIS } from '../../../protocol/client/apis.ts';
 import { KAFKA_APIS } from '../../../protocol/kafka/messages/index.ts';
 import { COUNT_DELAY_MS } from '../../controller/balance/movePolicy.ts';
 import { shareLeaderOf } from '../../coordinators/shares/shareLeader.ts';
-import { allPartitions } from '../../segments/tiering/partitions.ts';
+import { allPartitions } from '../../tiering/partitions.ts';
 import { leaveInOrder } from '../../start/orderlyStop.ts';
 import { type BankWorld, KafkaCaller } from '../bank/kafkaCaller.ts';
 import { CALM_MS_MAX } from '../calm.ts';

@@ -29,7 +29,7 @@ export const SEGMENT: TracedSpec = {
       rejectedAt: 'CopyVerified',
       changes: [
         {
-          file: 'node/segments/repair/repair.ts',
+          file: 'node/repair/repair.ts',
           find: 'await flushed(host);\n    const digest',
           replace: 'const digest',
         },

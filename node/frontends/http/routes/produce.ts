@@ -11,7 +11,7 @@ import type { NewRecord } from '../../../../protocol/recordBatchBuilder.ts';
 import { BATCH_HEADER_BYTES } from '../../../../protocol/recordBatch.ts';
 import { asWalrusError } from '../../../log/append/appender.ts';
 import type { TopicWriter } from '../../../services/produceService.ts';
-import { OVERLOADED_MESSAGE } from '../../../start/serverContext.ts';
+import { OVERLOADED_MESSAGE } from '../../../server/serverContext.ts';
 import type { Call } from '../call.ts';
 import { failureOf } from '../failures.ts';
 import { TOPIC_NAME, partitionsOf } from '../names.ts';

@@ -4,7 +4,7 @@ import { SILENT } from '../../../../base/system/log.ts';
 import { KAFKA_ERROR as K } from '../../../../protocol/kafka/errors.ts';
 import { KAFKA_APIS } from '../../../../protocol/kafka/messages/index.ts';
 import { stampProducer } from '../../../../protocol/producerStamp.ts';
-import { keyedBatch } from '../../../segments/compaction/testing/keyedBatches.ts';
+import { keyedBatch } from '../../../compaction/testing/keyedBatches.ts';
 import { SimKafkaClient } from '../../../sim/simKafkaClient.ts';
 import { announceListeners } from '../../../start/ownListeners.ts';
 import { unsealedSegment } from '../../../state/queries.ts';

@@ -1,10 +1,10 @@
 /** Checks the objects of a simulated store against the metadata that names them. */
 import assert from 'node:assert/strict';
 import { bytesEqual } from '../../../../base/binary/bytes.ts';
-import { MANIFEST, tailKey } from '../../../segments/backup/cutLayout.ts';
-import { neededSpans } from '../../../segments/backup/tailReader.ts';
-import { decodeChecked, decodeIndex, partKey, stampOf } from '../../../segments/tiering/layout.ts';
-import { allPartitions } from '../../../segments/tiering/partitions.ts';
+import { MANIFEST, tailKey } from '../../../backup/cutLayout.ts';
+import { neededSpans } from '../../../backup/tailReader.ts';
+import { decodeChecked, decodeIndex, partKey, stampOf } from '../../../tiering/layout.ts';
+import { allPartitions } from '../../../tiering/partitions.ts';
 import type { SimStore } from '../../../sim/simStore.ts';
 import { applyCommand } from '../../../state/apply.ts';
 import { decodeCommand } from '../../../state/codec/commandCodec.ts';

@@ -8,12 +8,12 @@ import { SeededRandom, between, chance, pick } from '../../../../base/system/ran
 import type { Random } from '../../../../base/system/random.ts';
 import { backupFindings } from '../../../../protocol/admin/doctor/findings/backup.ts';
 import { DECIDE_ON_BACKUPS } from '../../../../protocol/peer/tiering.ts';
-import type { RestoreSource } from '../../../rescue/backupSource.ts';
-import type { RestoreReport } from '../../../rescue/restore.ts';
-import { verifyBackup } from '../../../rescue/verifyBackup.ts';
-import { emptyTotals } from '../../../segments/backup/objectAudit.ts';
-import type { AuditDepth } from '../../../segments/backup/objectAudit.ts';
-import { backupsFolder, stampOf } from '../../../segments/tiering/layout.ts';
+import type { RestoreSource } from '../../../restore/backupSource.ts';
+import type { RestoreReport } from '../../../restore/restore.ts';
+import { verifyBackup } from '../../../restore/verifyBackup.ts';
+import { emptyTotals } from '../../../backup/objectAudit.ts';
+import type { AuditDepth } from '../../../backup/objectAudit.ts';
+import { backupsFolder, stampOf } from '../../../tiering/layout.ts';
 import type { OriginalEntry } from '../../checkers/cut.ts';
 import { Violation } from '../../history.ts';
 import { Scheduler } from '../../scheduler.ts';

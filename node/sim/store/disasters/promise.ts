@@ -1,5 +1,5 @@
 /** PromiseKept: if `doctor` and `--verify` are content, a restore returns what they promised. */
-import type { RestoreReport } from '../../../rescue/restore.ts';
+import type { RestoreReport } from '../../../restore/restore.ts';
 import { checkCut, incompleteLogs } from '../../checkers/cut.ts';
 import type { OriginalEntry, Restored } from '../../checkers/cut.ts';
 import { Violation } from '../../history.ts';

@@ -2,7 +2,7 @@
 import { between, chance, pick } from '../../../../base/system/random.ts';
 import type { Random } from '../../../../base/system/random.ts';
 import type { BackupStatus } from '../../../../protocol/admin/tiering.ts';
-import type { RestoreSource } from '../../../rescue/backupSource.ts';
+import type { RestoreSource } from '../../../restore/backupSource.ts';
 import type { BankWorld } from '../../bank/kafkaCaller.ts';
 import { Violation } from '../../history.ts';
 import { SimClients } from '../../simClients.ts';

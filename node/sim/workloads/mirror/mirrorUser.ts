@@ -12,7 +12,7 @@ import { APIS } from '../../../../protocol/client/apis.ts';
 import { KAFKA_ERROR } from '../../../../protocol/kafka/errors.ts';
 import { KAFKA_APIS } from '../../../../protocol/kafka/messages/index.ts';
 import { endOffsetOf, splitBatches } from '../../../../protocol/recordBatch.ts';
-import { keyedBatch } from '../../../segments/compaction/testing/keyedBatches.ts';
+import { keyedBatch } from '../../../compaction/testing/keyedBatches.ts';
 import { orNull } from '../../../services/admin/health.ts';
 import { type BankWorld, KafkaCaller } from '../../bank/kafkaCaller.ts';
 import type { OriginalEntry } from '../../checkers/cut.ts';

@@ -1,0 +1,63 @@
+/** What a backup has of the groups and queues of one topic. */
+import { offset } from '../../base/units.ts';
+import { keptIn, startOffsetOf } from '../state/shares.ts';
+import type { PendingRange, ShareProgress } from '../state/shares.ts';
+import type { QueueSlice, StagedPartition, TopicRestore } from '../state/tiering/fields.ts';
+import type { BackedUpTopic } from './topicSource.ts';
+
+/** Of ranges, and of failed records, so that a slice fits into a command. */
+const SLICE_LENGTH = 100;
+
+/** The committed offsets by partition. Below level 6, also each queue's first unfinished job. */
+export function groupsOf(
+  found: BackedUpTopic,
+  { withGroups, plan }: TopicRestore,
+): ReadonlyMap<number, StagedPartition['groups']> {
+  if (!withGroups) return new Map();
+  const consumers = [...found.point.state.groups].flatMap(([group, topics]) =>
+    [...(topics.get(found.topic.name) ?? [])].flatMap(([partition, { offset: at, text }]) =>
+      at === undefined ? [] : { partition, group, offset: at, text, isQueue: false },
+    ),
+  );
+  const queues = (plan === null ? sharesOf(found) : []).map((each) => ({
+    partition: each.partition,
+    group: each.group,
+    offset: offset(startOffsetOf(each)),
+    text: '',
+    isQueue: true,
+  }));
+  return Map.groupBy([...consumers, ...queues], ({ partition }) => partition);
+}
+
+/** The whole state of the queues. The same backup gives the same slices. */
+export function queuesOf(found: BackedUpTopic, { withGroups, plan }: TopicRestore): QueueSlice[] {
+  if (!withGroups || plan === null) return [];
+  return [...Map.groupBy(sharesOf(found), ({ group }) => group)].flatMap(([group, shares]) => {
+    const configs = found.point.state.groupConfigs.get(group)?.entries ?? [];
+    return shares.flatMap(slicesOf).map((slice, at) => (at === 0 ? { ...slice, configs } : slice));
+  });
+}
+
+function sharesOf({ point, topic }: BackedUpTopic): ShareProgress[] {
+  return point.state.shares.all().filter((each) => each.topic === topic.name);
+}
+
+function slicesOf(share: ShareProgress): QueueSlice[] {
+  const { group, partition, nextOffset, failures } = share;
+  const forgottenCount = Math.max(0, (failures?.count ?? 0) - keptIn(share).length);
+  const length = Math.ceil(Math.max(1, share.pending.length, keptIn(share).length) / SLICE_LENGTH);
+  return Array.from({ length }, (_, at) => {
+    const from = at * SLICE_LENGTH;
+    const to = (at + 1) * SLICE_LENGTH;
+    const pending = share.pending.slice(from, to).map(unlocked);
+    const kept = keptIn(share).slice(from, to);
+    const failedCount = kept.length + (at === 0 ? forgottenCount : 0);
+    return { group, partition, nextOffset, configs: [], pending, failedCount, kept };
+  });
+}
+
+/** No worker holds a job of the new topic. */
+function unlocked(range: PendingRange): PendingRange {
+  const isLocked = range.state === 'Locked' || range.state === 'InSession';
+  return isLocked ? { ...range, state: 'Waiting', label: '', retryAtMs: 0 } : range;
+}

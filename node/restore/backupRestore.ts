@@ -1,0 +1,107 @@
+/** The node that creates a cluster begins with a backup, if it is given one. */
+import type { Logger } from '../../base/system/log.ts';
+import type { OpenStore, StoreReader } from '../../base/system/objectStore.ts';
+import { offsetGapTradeOff } from '../../base/cluster/offsetGap.ts';
+import { cannotRestore, loadBackup } from './backupSource.ts';
+import type { RestoreSource } from './backupSource.ts';
+import type { RescueWorld } from '../rescue/recover.ts';
+import { restoreCluster } from './restore.ts';
+import type { RestoreOptions, RestoreReport } from './restore.ts';
+import { hasMetadata } from '../rescue/storedMetadata.ts';
+import { patientReader } from '../backup/patientReader.ts';
+import type { ClusterConfig } from '../state/types.ts';
+import { readDiskIdentity } from '../storage/formatDisk.ts';
+import { beginRestoring, endRestoring, isRestoring } from './restoreIntent.ts';
+
+/** The options of the node that a restore uses. */
+interface FounderOptions {
+  readonly restore?: RestoreOptions | undefined;
+  readonly addresses: { readonly peer: string };
+  readonly clusterConfig: ClusterConfig;
+  readonly tiering: { readonly location: string };
+}
+
+export interface BackupWorld extends RescueWorld {
+  readonly logger: Logger;
+  readonly openStore: OpenStore;
+  /** @throws {WalrusError} SHUTTING_DOWN */
+  readonly pause: (delayMs: number) => Promise<void>;
+}
+
+/**
+ * Gives the disk that creates a cluster its backup, if any. Does nothing on a disk with metadata,
+ * so the settings may stay. A node that cannot restore fails: it never creates an empty cluster.
+ * @throws {WalrusError} Those of `check`, `loadBackup` and `restoreCluster`.
+ */
+export async function restoreIfNew(
+  options: FounderOptions,
+  check: { require(): Promise<void> },
+  world: BackupWorld,
+): Promise<void> {
+  const { disk, logger } = world;
+  const { restore: source } = options;
+  const wasOpened = readDiskIdentity(disk)?.bootEpoch !== 0;
+  if (source === undefined ? wasOpened && !isRestoring(disk) : hasMetadata(disk)) return;
+  await check.require();
+  if (source === undefined) return;
+  if (!wasOpened) beginRestoring(disk); // the setting was added after the bootstrap
+  const store = patientStore(source, world);
+  const backup = await loadBackup(store, source);
+  await world.pause(0);
+  const founder = {
+    peerAddress: options.addresses.peer,
+    config: options.clusterConfig,
+    location: options.tiering.location,
+  };
+  logger.log('info', 'restoring a backup', {
+    name: backup.name,
+    tailCount: backup.manifest.tails.length,
+  });
+  logReport(logger, await restoreCluster({ ...world, store }, backup, source, founder), source);
+  endRestoring(disk);
+}
+
+function logReport(
+  logger: Logger,
+  report: RestoreReport,
+  { holdsRetention = false }: RestoreSource,
+): void {
+  const { clusterId, backupAtMs, partitions, incomplete, newer } = report;
+  for (const { topic, partition, lost, expiredRecords } of partitions) {
+    const range = { from: lost[0]?.from, to: lost.at(-1)?.to };
+    if (lost.length > 0)
+      logger.log('warn', 'the backup lacks records', { topic, partition, ...range });
+    if (expiredRecords > 0 && !holdsRetention)
+      logger.log('warn', 'retention deletes restored records; see restoreHoldRetention', {
+        topic,
+        partition,
+        expiredRecords,
+      });
+  }
+  for (const each of incomplete) logger.log('warn', 'a partition ends before the others', each);
+  if (newer !== null)
+    logger.log(
+      'warn',
+      'passed over a later backup that is not consistent; see restoreBackup',
+      newer,
+    );
+  for (const { key } of report.missingSnapshots)
+    logger.log('warn', 'passed over a later backup that has no snapshot', { key });
+  const { offsetGap } = report;
+  logger.log('info', 'the partitions continue after a gap', {
+    offsetGap,
+    advice: offsetGapTradeOff(offsetGap, 'offsetGap'),
+  });
+  const backupTime = new Date(backupAtMs).toISOString();
+  logger.log('info', 'restored a backup', { clusterId, backupTime, partitions: partitions.length });
+}
+
+/** The store of a restore. Its retries end when the node stops. */
+export function patientStore(
+  source: RestoreSource,
+  { openStore, pause }: Pick<BackupWorld, 'openStore' | 'pause'>,
+): StoreReader {
+  return patientReader(openStore(source.location), pause, ({ message }) =>
+    cannotRestore(source, message),
+  );
+}
