@@ -7,7 +7,7 @@ import os from 'node:os';
 import path from 'node:path';
 import process from 'node:process';
 import { setTimeout as delay } from 'node:timers/promises';
-import { Cluster } from '../e2e/chaos/cluster.ts';
+import { Cluster } from '../e2e/launcher/cluster.ts';
 import { ClientProcess } from '../e2e/kafka/clientProcess.ts';
 import { install } from '../e2e/kafka/install.ts';
 import { cacheRoot } from '../scripts/tools/cache.ts';

@@ -4,7 +4,7 @@ import { sleep } from '../../base/system/clock.ts';
 import { offset } from '../../base/units.ts';
 import { blockedQueuesOf } from '../../node/coordinators/shares/blockedQueues.ts';
 import { ClientStream } from '../../node/frontends/clientStream.ts';
-import { QueueCluster } from '../../node/frontends/testing/queueCluster.ts';
+import { QueueCluster } from '../../node/testing/queueCluster.ts';
 import { jobsIn } from '../../node/sim/workloads/jobQueue.ts';
 import { keyedBatch } from '../../node/compaction/testing/keyedBatches.ts';
 import { APIS } from '../../protocol/client/apis.ts';

@@ -1,5 +1,5 @@
 /** Real nodes on virtual time, and clients with the real encoders and tracer. */
-import { SecuredNode } from '../../node/frontends/testing/securedNode.ts';
+import { SecuredNode } from '../../node/testing/securedNode.ts';
 import { clientAddressOf } from '../../node/sim/simClients.ts';
 import { SimClock, SimProcess } from '../../node/sim/simProcess.ts';
 import { Client } from '../client.ts';

@@ -6,7 +6,7 @@ import path from 'node:path';
 import { makeCertificate, writeCertificate } from '../../base/testing/certificates.ts';
 import { connect, connectText } from '../../client/index.ts';
 import { TestIssuer } from '../../node/io/oidc/testing/testIssuer.ts';
-import { loneNode } from '../chaos/loneNode.ts';
+import { loneNode } from '../launcher/loneNode.ts';
 import { waitFor } from '../../scripts/tools/wait.ts';
 import { walrus } from '../cli/walrus.ts';
 

@@ -12,8 +12,8 @@ import { freePorts } from '../../base/testing/ports.ts';
 import { connect, connectText } from '../../client/index.ts';
 import { API_PATH } from '../../protocol/http/common.ts';
 import { waitFor } from '../../scripts/tools/wait.ts';
-import { loneNode } from '../chaos/loneNode.ts';
-import type { NodeProcess } from '../chaos/nodeProcess.ts';
+import { loneNode } from '../launcher/loneNode.ts';
+import type { NodeProcess } from '../launcher/nodeProcess.ts';
 import { walrus } from '../cli/walrus.ts';
 import { Wire } from '../kafka/wire.ts';
 

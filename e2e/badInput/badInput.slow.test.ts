@@ -9,7 +9,7 @@ import net from 'node:net';
 import os from 'node:os';
 import path from 'node:path';
 import { effort } from '../../base/testing/effort.ts';
-import { Cluster } from '../chaos/cluster.ts';
+import { Cluster } from '../launcher/cluster.ts';
 import { walrus } from '../cli/walrus.ts';
 
 const WALRUS = path.resolve(__dirname, '..', '..', 'cli', 'walrus.mjs');

@@ -10,7 +10,7 @@ import { distributionOf } from '../load/distribution.ts';
 import { Ledger } from '../load/ledger.ts';
 import { LogCheck, TROUBLES } from '../load/logCheck.ts';
 import type { Trouble } from '../load/logCheck.ts';
-import { NodeProcess } from './nodeProcess.ts';
+import { NodeProcess } from '../launcher/nodeProcess.ts';
 import { parseOptions } from './options.ts';
 import { EXTRAS, SHORT_KINDS, extrasOf, planFaults } from './plan.ts';
 import type { Extra } from './plan.ts';

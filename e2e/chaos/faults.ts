@@ -1,11 +1,11 @@
 /** The faults as they are done. Whom one hits follows from who leads at that moment. */
 import fs from 'node:fs';
 import { SeededRandom } from '../../base/system/random.ts';
-import type { Cluster } from './cluster.ts';
+import type { Cluster } from '../launcher/cluster.ts';
 import { TOPIC_NAMES } from './load.ts';
 import { decommission, fillDisk, shortenRetention } from './longFaults.ts';
 import type { FaultRun, LongFault } from './longFaults.ts';
-import type { NodeProcess } from './nodeProcess.ts';
+import type { NodeProcess } from '../launcher/nodeProcess.ts';
 import type { FaultKind, PlannedFault } from './plan.ts';
 import { rotArenas } from './rot.ts';
 import { finishUpgrade, upgradeNode } from './upgrade.ts';

@@ -1,6 +1,6 @@
 /** All writers and the reader of one run. */
 import { systemWorld } from '../../client/io/system.ts';
-import type { Cluster } from './cluster.ts';
+import type { Cluster } from '../launcher/cluster.ts';
 import { CursorReader, nameOf } from './cursorReader.ts';
 import type { Ledger } from '../load/ledger.ts';
 import { RETAINED_TOPIC, RetainedReader } from './retained.ts';

@@ -2,14 +2,14 @@
 import fs from 'node:fs';
 import { MIB } from '../../base/units.ts';
 import type { TopicConfigValues } from '../../client/index.ts';
-import { diskSpace, nodeStatus } from './adminPort.ts';
-import type { Cluster } from './cluster.ts';
-import { WHOLE_MS_MAX } from './cluster.ts';
+import { diskSpace, nodeStatus } from '../launcher/adminPort.ts';
+import type { Cluster } from '../launcher/cluster.ts';
+import { WHOLE_MS_MAX } from '../launcher/cluster.ts';
 import type { Load } from './load.ts';
-import type { NodeProcess } from './nodeProcess.ts';
+import type { NodeProcess } from '../launcher/nodeProcess.ts';
 import type { PlannedFault } from './plan.ts';
 import { RETAINED_TOPIC } from './retained.ts';
-import type { SmallDisk } from './smallDisk.ts';
+import type { SmallDisk } from '../launcher/smallDisk.ts';
 import { DeadlineError, pause, waitFor } from '../../scripts/tools/wait.ts';
 
 /** What faults are done to. */

@@ -9,7 +9,7 @@ import process from 'node:process';
 import { messageOf } from '../../base/errors.ts';
 import { useNativeCrc32c } from '../../client/io/system.ts';
 import { prepareSoak, runSoak, showSoak } from '../soak/soak.ts';
-import { Cluster } from './cluster.ts';
+import { Cluster } from '../launcher/cluster.ts';
 import { USAGE, parseOptions } from './options.ts';
 import type { ChaosOptions, Scenario } from './options.ts';
 import type { Extra } from './plan.ts';
@@ -19,7 +19,7 @@ import { runFailover, showFailover } from './scenarioFailover.ts';
 import { runFaults } from './scenarioFaults.ts';
 import type { FaultPlace } from './scenarioFaults.ts';
 import { runFile, showFile } from './scenarioFile.ts';
-import { SmallDisk, enterMountNamespace } from './smallDisk.ts';
+import { SmallDisk, enterMountNamespace } from '../launcher/smallDisk.ts';
 import { runUnwell } from './unwell/scenario.ts';
 import { releasedCommand } from './upgrade.ts';
 

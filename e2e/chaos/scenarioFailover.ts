@@ -1,5 +1,5 @@
 /** Kills the leader of a partition again and again, and measures how long writers go without it. */
-import type { Cluster } from './cluster.ts';
+import type { Cluster } from '../launcher/cluster.ts';
 import type { Distribution } from '../load/distribution.ts';
 import { distributionOf, showDistribution } from '../load/distribution.ts';
 import { Load, TOPICS, TOPIC_NAMES } from './load.ts';
@@ -7,7 +7,7 @@ import type { ChaosOptions } from './options.ts';
 import { verify } from './verify.ts';
 import { messageOf } from '../../base/errors.ts';
 import { TROUBLES } from '../load/logCheck.ts';
-import type { NodeProcess } from './nodeProcess.ts';
+import type { NodeProcess } from '../launcher/nodeProcess.ts';
 import { waitFor } from '../../scripts/tools/wait.ts';
 
 /** The promise of the default settings. */

@@ -4,7 +4,7 @@
  */
 import { SeededRandom } from '../../base/system/random.ts';
 import { messageOf } from '../../base/errors.ts';
-import { WHOLE_MS_MAX } from './cluster.ts';
+import { WHOLE_MS_MAX } from '../launcher/cluster.ts';
 import { doFault } from './faults.ts';
 import type { DoneFault } from './faults.ts';
 import { Load, TOPIC_NAMES } from './load.ts';

@@ -9,9 +9,9 @@ import path from 'node:path';
 import process from 'node:process';
 import { SeededRandom, between } from '../../base/system/random.ts';
 import { messageOf } from '../../base/errors.ts';
-import type { Cluster } from './cluster.ts';
+import type { Cluster } from '../launcher/cluster.ts';
 import type { ChaosOptions } from './options.ts';
-import type { NodeProcess } from './nodeProcess.ts';
+import type { NodeProcess } from '../launcher/nodeProcess.ts';
 import { waitFor } from '../../scripts/tools/wait.ts';
 
 const TOPIC = 'chaos-file';

@@ -2,9 +2,9 @@
 import path from 'node:path';
 import { FEATURE_LEVEL_MAX } from '../../base/cluster/features.ts';
 import { RELEASES, checkOut, isKnown } from '../upgrade/released.ts';
-import { finishUpgrade as askToFinish } from './adminPort.ts';
-import { WHOLE_MS_MAX } from './cluster.ts';
-import type { Cluster } from './cluster.ts';
+import { finishUpgrade as askToFinish } from '../launcher/adminPort.ts';
+import { WHOLE_MS_MAX } from '../launcher/cluster.ts';
+import type { Cluster } from '../launcher/cluster.ts';
 import type { LongFault } from './longFaults.ts';
 import { waitFor } from '../../scripts/tools/wait.ts';
 

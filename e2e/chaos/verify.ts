@@ -1,5 +1,5 @@
 /** After the faults: reads every topic through every node and compares it with the ledgers. */
-import type { Cluster } from './cluster.ts';
+import type { Cluster } from '../launcher/cluster.ts';
 import { checkCursor } from './cursorCheck.ts';
 import type { CursorFindings } from './cursorCheck.ts';
 import { keyOf } from './cursorReader.ts';

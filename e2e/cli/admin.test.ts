@@ -14,7 +14,7 @@ import type {
   Verdict,
   VotersStatus,
 } from '../../protocol/admin/types.ts';
-import { NodeProcess } from '../chaos/nodeProcess.ts';
+import { NodeProcess } from '../launcher/nodeProcess.ts';
 import { freePorts } from '../../base/testing/ports.ts';
 import { waitFor } from '../../scripts/tools/wait.ts';
 import { walrus } from './walrus.ts';

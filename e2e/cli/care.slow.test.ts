@@ -8,8 +8,8 @@ import os from 'node:os';
 import path from 'node:path';
 import { testInFull } from '../../base/testing/testInFull.ts';
 import { connect } from '../../client/index.ts';
-import { Cluster } from '../chaos/cluster.ts';
-import type { NodeProcess } from '../chaos/nodeProcess.ts';
+import { Cluster } from '../launcher/cluster.ts';
+import type { NodeProcess } from '../launcher/nodeProcess.ts';
 import { waitFor } from '../../scripts/tools/wait.ts';
 import { walrus } from './walrus.ts';
 

@@ -4,7 +4,7 @@ import * as os from 'node:os';
 import * as path from 'node:path';
 import { expect, test } from '@jest/globals';
 import { connect } from '../../client/index.ts';
-import { Cluster } from '../chaos/cluster.ts';
+import { Cluster } from '../launcher/cluster.ts';
 import { walrus } from './walrus.ts';
 
 test('the checklist names what a default node lacks, and its advice on retention works', async () => {

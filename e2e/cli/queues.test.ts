@@ -5,7 +5,7 @@ import * as path from 'node:path';
 import { expect, test } from '@jest/globals';
 import { connect } from '../../client/index.ts';
 import { waitFor } from '../../scripts/tools/wait.ts';
-import { Cluster } from '../chaos/cluster.ts';
+import { Cluster } from '../launcher/cluster.ts';
 import { walrus } from './walrus.ts';
 
 const LIMIT_MS = 120_000;

@@ -6,7 +6,7 @@ import { expect, test } from '@jest/globals';
 import { freePorts } from '../../base/testing/ports.ts';
 import { connect } from '../../client/index.ts';
 import { waitFor } from '../../scripts/tools/wait.ts';
-import { NodeProcess } from '../chaos/nodeProcess.ts';
+import { NodeProcess } from '../launcher/nodeProcess.ts';
 import { walrus } from './walrus.ts';
 
 const WALRUS = path.resolve(__dirname, '..', '..', 'cli', 'walrus.mjs');

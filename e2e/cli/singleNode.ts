@@ -3,7 +3,7 @@ import * as fs from 'node:fs';
 import * as os from 'node:os';
 import * as path from 'node:path';
 import { assertDefined } from '../../base/assert.ts';
-import { Cluster } from '../chaos/cluster.ts';
+import { Cluster } from '../launcher/cluster.ts';
 
 export interface SingleNode {
   readonly address: string;

@@ -7,7 +7,7 @@ import path from 'node:path';
 import { connect } from '../../client/index.ts';
 import type { Client } from '../../client/index.ts';
 import { waitFor } from '../../scripts/tools/wait.ts';
-import { Cluster } from '../chaos/cluster.ts';
+import { Cluster } from '../launcher/cluster.ts';
 import { RELEASES, checkOut, isKnown } from '../upgrade/released.ts';
 import { walrus } from './walrus.ts';
 

@@ -5,7 +5,7 @@ import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { waitFor } from '../../scripts/tools/wait.ts';
-import { Cluster } from '../chaos/cluster.ts';
+import { Cluster } from '../launcher/cluster.ts';
 import { walrus } from '../cli/walrus.ts';
 import type { Outcome } from '../cli/walrus.ts';
 

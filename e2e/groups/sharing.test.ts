@@ -9,7 +9,7 @@ import readline from 'node:readline';
 import { testInFull } from '../../base/testing/testInFull.ts';
 import { connect } from '../../client/index.ts';
 import type { Client } from '../../client/index.ts';
-import { Cluster } from '../chaos/cluster.ts';
+import { Cluster } from '../launcher/cluster.ts';
 import { pause, waitFor } from '../../scripts/tools/wait.ts';
 
 const ROOT = path.resolve(__dirname, '..', '..');

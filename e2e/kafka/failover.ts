@@ -3,7 +3,7 @@ import path from 'node:path';
 import process from 'node:process';
 import { messageOf } from '../../base/errors.ts';
 import { connect } from '../../client/index.ts';
-import { Cluster } from '../chaos/cluster.ts';
+import { Cluster } from '../launcher/cluster.ts';
 import type { KafkaClient } from './groupClients.ts';
 import { groupTrial } from './groupTrial.ts';
 import type { GroupPlace } from './groupTrial.ts';

@@ -5,8 +5,8 @@
 import path from 'node:path';
 import { isWalrusError } from '../../client/index.ts';
 import type { Client } from '../../client/index.ts';
-import type { Cluster } from '../chaos/cluster.ts';
-import type { NodeProcess } from '../chaos/nodeProcess.ts';
+import type { Cluster } from '../launcher/cluster.ts';
+import type { NodeProcess } from '../launcher/nodeProcess.ts';
 import { pause, waitFor } from '../../scripts/tools/wait.ts';
 import { ClientProcess } from './clientProcess.ts';
 import { coordinatorOf } from './coordinator.ts';

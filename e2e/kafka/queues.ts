@@ -6,7 +6,7 @@ import * as path from 'node:path';
 import { messageOf } from '../../base/errors.ts';
 import { type Client, connect } from '../../client/index.ts';
 import { pause, waitFor } from '../../scripts/tools/wait.ts';
-import { Cluster } from '../chaos/cluster.ts';
+import { Cluster } from '../launcher/cluster.ts';
 import { ClientProcess } from './clientProcess.ts';
 import { PROGRAMS } from './groupClients.ts';
 import { javaCommand } from './install.ts';

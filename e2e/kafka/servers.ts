@@ -2,7 +2,7 @@
 import fs from 'node:fs';
 import path from 'node:path';
 import { freePorts } from '../../base/testing/ports.ts';
-import { Cluster } from '../chaos/cluster.ts';
+import { Cluster } from '../launcher/cluster.ts';
 import { reachLevel } from '../chaos/upgrade.ts';
 import { waitFor } from '../../scripts/tools/wait.ts';
 import { HOST, STARTED, newClusterId, settingsOf } from './brokerSettings.ts';

@@ -10,7 +10,7 @@ import { connect } from '../../client/index.ts';
 import type { Client } from '../../client/index.ts';
 import { assertDefined } from '../../base/assert.ts';
 import { pause, waitFor } from '../../scripts/tools/wait.ts';
-import { Cluster } from '../chaos/cluster.ts';
+import { Cluster } from '../launcher/cluster.ts';
 import { RELEASES, checkOut, isKnown } from '../upgrade/released.ts';
 import { ClientProcess, outputOf } from './clientProcess.ts';
 import { PROGRAMS } from './groupClients.ts';

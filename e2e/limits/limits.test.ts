@@ -6,7 +6,7 @@ import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { testInFull } from '../../base/testing/testInFull.ts';
-import { Cluster, WHOLE_MS_MAX } from '../chaos/cluster.ts';
+import { Cluster, WHOLE_MS_MAX } from '../launcher/cluster.ts';
 import { waitFor } from '../../scripts/tools/wait.ts';
 import { walrus } from '../cli/walrus.ts';
 

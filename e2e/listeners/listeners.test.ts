@@ -6,7 +6,7 @@ import os from 'node:os';
 import path from 'node:path';
 import { testInFull } from '../../base/testing/testInFull.ts';
 import { connect } from '../../client/index.ts';
-import { NodeProcess } from '../chaos/nodeProcess.ts';
+import { NodeProcess } from '../launcher/nodeProcess.ts';
 import { freePorts } from '../../base/testing/ports.ts';
 import { waitFor } from '../../scripts/tools/wait.ts';
 import { walrus } from '../cli/walrus.ts';

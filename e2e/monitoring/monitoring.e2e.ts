@@ -9,7 +9,7 @@ import os from 'node:os';
 import path from 'node:path';
 import { DASHBOARDS } from '../../scripts/monitoring/dashboards/index.ts';
 import { cacheRoot } from '../../scripts/tools/cache.ts';
-import { Cluster } from '../chaos/cluster.ts';
+import { Cluster } from '../launcher/cluster.ts';
 import { SAMPLE_MS } from '../../node/segments/fillForecast.ts';
 import { pause, waitFor } from '../../scripts/tools/wait.ts';
 import { cacheDir } from '../kube/cache.ts';

@@ -23,7 +23,7 @@ import type { Json, KubeApi } from '../../operator/kube/api.ts';
 import { FakeApiServer } from '../../operator/kube/testing/fakeApiServer.ts';
 import { connectTopics } from '../../operator/observe/topicClient.ts';
 import { canSignIn } from '../../operator/observe/userClient.ts';
-import { Cluster } from '../chaos/cluster.ts';
+import { Cluster } from '../launcher/cluster.ts';
 import { waitFor } from '../../scripts/tools/wait.ts';
 
 const ROOT = path.resolve(__dirname, '..', '..');

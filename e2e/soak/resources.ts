@@ -2,7 +2,7 @@
 import fs from 'node:fs';
 import path from 'node:path';
 import { MIB } from '../../base/units.ts';
-import type { NodeProcess } from '../chaos/nodeProcess.ts';
+import type { NodeProcess } from '../launcher/nodeProcess.ts';
 
 interface Resource {
   readonly name: string;

@@ -3,7 +3,7 @@ import path from 'node:path';
 import { messageOf } from '../../base/errors.ts';
 import { makeCertificate, writeCertificate } from '../../base/testing/certificates.ts';
 import { MIB } from '../../base/units.ts';
-import type { Cluster } from '../chaos/cluster.ts';
+import type { Cluster } from '../launcher/cluster.ts';
 import { pause } from '../../scripts/tools/wait.ts';
 import { JOBS, LASTING_PARTITIONS, LASTING_TOPIC } from './churn.ts';
 import { levelOf } from './levels.ts';

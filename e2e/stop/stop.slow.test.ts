@@ -11,9 +11,9 @@ import os from 'node:os';
 import path from 'node:path';
 import { effort } from '../../base/testing/effort.ts';
 import { testInFull } from '../../base/testing/testInFull.ts';
-import { Cluster } from '../chaos/cluster.ts';
-import { loneNode } from '../chaos/loneNode.ts';
-import type { NodeProcess } from '../chaos/nodeProcess.ts';
+import { Cluster } from '../launcher/cluster.ts';
+import { loneNode } from '../launcher/loneNode.ts';
+import type { NodeProcess } from '../launcher/nodeProcess.ts';
 import { waitFor } from '../../scripts/tools/wait.ts';
 
 const CLI = path.resolve(__dirname, '..', '..', 'cli', 'walrus.mjs');

@@ -8,8 +8,8 @@ import process from 'node:process';
 import { messageOf } from '../../base/errors.ts';
 import { freePorts } from '../../base/testing/ports.ts';
 import { waitFor } from '../../scripts/tools/wait.ts';
-import { Cluster } from '../chaos/cluster.ts';
-import { NodeProcess } from '../chaos/nodeProcess.ts';
+import { Cluster } from '../launcher/cluster.ts';
+import { NodeProcess } from '../launcher/nodeProcess.ts';
 import { walrus } from '../cli/walrus.ts';
 import { createBucket, startSeaweed, writeKeys } from './seaweed.ts';
 

@@ -6,7 +6,7 @@ import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { connectText } from '../../client/index.ts';
-import { loneNode } from '../chaos/loneNode.ts';
+import { loneNode } from '../launcher/loneNode.ts';
 import { waitFor } from '../../scripts/tools/wait.ts';
 import { walrus } from '../cli/walrus.ts';
 

@@ -9,8 +9,8 @@ import { makeCertificate, writeCertificate } from '../../base/testing/certificat
 import type { CertificateFiles } from '../../base/testing/certificates.ts';
 import { connect, connectText, isWalrusError } from '../../client/index.ts';
 import type { Client } from '../../client/index.ts';
-import { Cluster } from '../chaos/cluster.ts';
-import { NodeProcess } from '../chaos/nodeProcess.ts';
+import { Cluster } from '../launcher/cluster.ts';
+import { NodeProcess } from '../launcher/nodeProcess.ts';
 import { freePorts } from '../../base/testing/ports.ts';
 import { waitFor } from '../../scripts/tools/wait.ts';
 import { walrus } from '../cli/walrus.ts';

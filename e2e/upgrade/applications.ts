@@ -2,7 +2,7 @@
 import { expect } from '@jest/globals';
 import type { Client } from '../../client/index.ts';
 import { pause, waitFor } from '../../scripts/tools/wait.ts';
-import { WHOLE_MS_MAX } from '../chaos/cluster.ts';
+import { WHOLE_MS_MAX } from '../launcher/cluster.ts';
 
 /** Produces numbers in rounds until the signal. @returns how many; its topic has only these. */
 export type Load = (signal: AbortSignal, onRound: () => void) => Promise<number>;

@@ -3,7 +3,7 @@ import { expect } from '@jest/globals';
 import { connect } from '../../client/index.ts';
 import type { Client } from '../../client/index.ts';
 import { KAFKA_ERROR } from '../../protocol/kafka/errors.ts';
-import { WHOLE_MS_MAX } from '../chaos/cluster.ts';
+import { WHOLE_MS_MAX } from '../launcher/cluster.ts';
 import { pause } from '../../scripts/tools/wait.ts';
 import { batchOf } from '../kafka/batches.ts';
 import { errorsIn } from '../kafka/differential/normalize.ts';

@@ -7,9 +7,9 @@ import { FEATURE_LEVEL_MAX, supports } from '../../base/cluster/features.ts';
 import { effort } from '../../base/testing/effort.ts';
 import { connect } from '../../client/index.ts';
 import { pause, waitFor } from '../../scripts/tools/wait.ts';
-import { finishUpgrade } from '../chaos/adminPort.ts';
-import { Cluster, WHOLE_MS_MAX } from '../chaos/cluster.ts';
-import type { NodeProcess } from '../chaos/nodeProcess.ts';
+import { finishUpgrade } from '../launcher/adminPort.ts';
+import { Cluster, WHOLE_MS_MAX } from '../launcher/cluster.ts';
+import type { NodeProcess } from '../launcher/nodeProcess.ts';
 import { reachLevel } from '../chaos/upgrade.ts';
 import {
   COMPACTED,

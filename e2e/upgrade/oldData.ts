@@ -7,7 +7,7 @@ import { mirrorWorld } from '../../client/io/mirrorWorld.ts';
 import { Destination } from '../../client/mirror/destination.ts';
 import { encodeSourceBatch } from '../../client/testing/sourceBatches.ts';
 import { waitFor } from '../../scripts/tools/wait.ts';
-import { WHOLE_MS_MAX } from '../chaos/cluster.ts';
+import { WHOLE_MS_MAX } from '../launcher/cluster.ts';
 import { walrus } from '../cli/walrus.ts';
 import { valuesOf } from './applications.ts';
 

@@ -9,15 +9,15 @@ import { keyedBatch } from '../compaction/testing/keyedBatches.ts';
 import { CALM_STORE } from '../sim/simStore.ts';
 import { committedPosition, unsealedSegment } from '../state/queries.ts';
 import { uploadedTo } from '../state/tiering/remoteLog.ts';
-import { KafkaTransactor } from '../frontends/testing/kafkaTransactor.ts';
-import { EVICTED, TieredCluster } from '../frontends/testing/tiering/tieredCluster.ts';
+import { KafkaTransactor } from '../testing/kafkaTransactor.ts';
+import { EVICTED, TieredCluster } from '../testing/tiering/tieredCluster.ts';
 import {
   LASTING,
   reportOf,
   sourceOf,
   valuesOf,
   withOwedMarker,
-} from '../frontends/testing/tiering/backupFixtures.ts';
+} from '../testing/tiering/backupFixtures.ts';
 
 test('any time can be restored, with the open segments', async () => {
   const world = await new TieredCluster({ tiering: LASTING }).start();

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { test } from '@jest/globals';
 import { markerLost } from '../../protocol/admin/doctor/findings/tiering.ts';
 import { DECIDE_ON_BACKUPS } from '../../protocol/peer/tiering.ts';
-import { HOUR_MS, LASTING, reportOf } from '../frontends/testing/tiering/backupFixtures.ts';
-import { EVICTED, TieredCluster } from '../frontends/testing/tiering/tieredCluster.ts';
+import { HOUR_MS, LASTING, reportOf } from '../testing/tiering/backupFixtures.ts';
+import { EVICTED, TieredCluster } from '../testing/tiering/tieredCluster.ts';
 
 async function backedUp(tiering = LASTING) {
   const world = await new TieredCluster({ nodeCount: 1, tiering }).start();

@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import { VERIFY_TAILS } from '../../protocol/peer/tiering.ts';
-import { LASTING } from '../frontends/testing/tiering/backupFixtures.ts';
-import { TieredCluster } from '../frontends/testing/tiering/tieredCluster.ts';
+import { LASTING } from '../testing/tiering/backupFixtures.ts';
+import { TieredCluster } from '../testing/tiering/tieredCluster.ts';
 import { RECHECK_MS } from './dailyCheck.ts';
 
 async function backedUp() {

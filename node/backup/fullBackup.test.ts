@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import { BACK_UP } from '../../protocol/peer/tiering.ts';
-import { LASTING } from '../frontends/testing/tiering/backupFixtures.ts';
-import { EVICTED, TieredCluster } from '../frontends/testing/tiering/tieredCluster.ts';
+import { LASTING } from '../testing/tiering/backupFixtures.ts';
+import { EVICTED, TieredCluster } from '../testing/tiering/tieredCluster.ts';
 import { hasEvicted, localStartOf, remoteOf } from '../state/tiering/remoteLog.ts';
 
 async function backedUp(configs: Record<string, string>) {

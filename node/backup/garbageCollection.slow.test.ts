@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from '@jest/globals';
 import { DECIDE_ON_BACKUPS } from '../../protocol/peer/tiering.ts';
-import { EVICTED, TieredCluster } from '../frontends/testing/tiering/tieredCluster.ts';
-import { HOUR_MS, reportOf, sourceOf } from '../frontends/testing/tiering/backupFixtures.ts';
+import { EVICTED, TieredCluster } from '../testing/tiering/tieredCluster.ts';
+import { HOUR_MS, reportOf, sourceOf } from '../testing/tiering/backupFixtures.ts';
 import { uploadedTo } from '../state/tiering/remoteLog.ts';
 
 test('old backups are thinned, and those that stay are whole', async () => {

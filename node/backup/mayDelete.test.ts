@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from '@jest/globals';
 import { DECIDE_ON_BACKUPS } from '../../protocol/peer/tiering.ts';
-import { reportOf } from '../frontends/testing/tiering/backupFixtures.ts';
+import { reportOf } from '../testing/tiering/backupFixtures.ts';
 import {
   cloneOf,
   drop,
@@ -10,8 +10,8 @@ import {
   original,
   runAll,
   startBeside,
-} from '../frontends/testing/tiering/sharedStore.ts';
-import type { TieredCluster } from '../frontends/testing/tiering/tieredCluster.ts';
+} from '../testing/tiering/sharedStore.ts';
+import type { TieredCluster } from '../testing/tiering/tieredCluster.ts';
 
 function standings(...worlds: TieredCluster[]): string {
   return worlds.map(({ metadata }) => metadata.tiering.standing).join();

@@ -5,7 +5,7 @@ import { DECIDE_ON_BACKUPS } from '../../protocol/peer/tiering.ts';
 import { recoverCluster } from '../rescue/recover.ts';
 import { SimClock, SimProcess } from '../sim/simProcess.ts';
 import { remoteOf } from '../state/tiering/remoteLog.ts';
-import { sourceOf } from '../frontends/testing/tiering/backupFixtures.ts';
+import { sourceOf } from '../testing/tiering/backupFixtures.ts';
 import {
   cloneOf,
   drop,
@@ -13,13 +13,13 @@ import {
   original,
   runAll,
   startBeside,
-} from '../frontends/testing/tiering/sharedStore.ts';
+} from '../testing/tiering/sharedStore.ts';
 import {
   COMPACTED,
   EVICTED,
   TieredCluster,
   tableOf,
-} from '../frontends/testing/tiering/tieredCluster.ts';
+} from '../testing/tiering/tieredCluster.ts';
 
 async function recoveredFrom(world: TieredCluster): Promise<TieredCluster> {
   const clone = cloneOf(world);

@@ -5,9 +5,9 @@ import { KIB, MIB } from '../../base/units.ts';
 import { KAFKA_APIS } from '../../protocol/kafka/messages/index.ts';
 import { RESTORE_TOPIC } from '../../protocol/peer/tiering.ts';
 import { RecordBatchBuilder } from '../../protocol/recordBatchBuilder.ts';
-import { LASTING } from '../frontends/testing/tiering/backupFixtures.ts';
-import { EVICTED, TieredCluster } from '../frontends/testing/tiering/tieredCluster.ts';
-import { endOf, restore } from '../frontends/testing/tiering/topicRestores.ts';
+import { LASTING } from '../testing/tiering/backupFixtures.ts';
+import { EVICTED, TieredCluster } from '../testing/tiering/tieredCluster.ts';
+import { endOf, restore } from '../testing/tiering/topicRestores.ts';
 
 test('without any one object, a partial restore names exactly what it leaves out', async () => {
   const world = await new TieredCluster({ nodeCount: 1, tiering: LASTING }).start();

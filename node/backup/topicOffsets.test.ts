@@ -3,10 +3,10 @@ import assert from 'node:assert/strict';
 import { test } from '@jest/globals';
 import { offset } from '../../base/units.ts';
 import { RESTORE_TOPIC } from '../../protocol/peer/tiering.ts';
-import { KafkaTransactor } from '../frontends/testing/kafkaTransactor.ts';
-import { LASTING, valuesOf } from '../frontends/testing/tiering/backupFixtures.ts';
-import { TieredCluster } from '../frontends/testing/tiering/tieredCluster.ts';
-import { endOf, restore } from '../frontends/testing/tiering/topicRestores.ts';
+import { KafkaTransactor } from '../testing/kafkaTransactor.ts';
+import { LASTING, valuesOf } from '../testing/tiering/backupFixtures.ts';
+import { TieredCluster } from '../testing/tiering/tieredCluster.ts';
+import { endOf, restore } from '../testing/tiering/topicRestores.ts';
 import { unsealedSegment } from '../state/queries.ts';
 import { checkRestoreOptions } from '../state/tiering/topicRestores.ts';
 

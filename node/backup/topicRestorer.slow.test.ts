@@ -7,21 +7,21 @@ import {
   LIST_TOPIC_RESTORES,
   RESTORE_TOPIC,
 } from '../../protocol/peer/tiering.ts';
-import { endOf, restore } from '../frontends/testing/tiering/topicRestores.ts';
+import { endOf, restore } from '../testing/tiering/topicRestores.ts';
 import { CALM_STORE } from '../sim/simStore.ts';
 import { committedPosition } from '../state/queries.ts';
-import { KafkaTransactor } from '../frontends/testing/kafkaTransactor.ts';
+import { KafkaTransactor } from '../testing/kafkaTransactor.ts';
 import {
   LASTING,
   valuesOf,
   withOwedMarker,
-} from '../frontends/testing/tiering/backupFixtures.ts';
+} from '../testing/tiering/backupFixtures.ts';
 import {
   COMPACTED,
   EVICTED,
   TieredCluster,
   tableOf,
-} from '../frontends/testing/tiering/tieredCluster.ts';
+} from '../testing/tiering/tieredCluster.ts';
 
 test('a lost tail is uploaded again before a deletion', async () => {
   const world = await new TieredCluster({ nodeCount: 1, tiering: LASTING }).start();

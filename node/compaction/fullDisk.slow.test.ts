@@ -2,7 +2,7 @@
 import { expect, test } from '@jest/globals';
 import { KIB, MIB } from '../../base/units.ts';
 import { KAFKA_APIS } from '../../protocol/kafka/messages/index.ts';
-import { ConfiguredCluster, listed } from '../frontends/testing/configuredCluster.ts';
+import { ConfiguredCluster, listed } from '../testing/configuredCluster.ts';
 import { segmentLimits } from '../segments/lead/rollReason.ts';
 import { cleanerOf } from './cleanerChoice.ts';
 import { keyedBatch } from './testing/keyedBatches.ts';

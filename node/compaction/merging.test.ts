@@ -4,7 +4,7 @@ import { concatBytes } from '../../base/binary/bytes.ts';
 import { KIB, offset } from '../../base/units.ts';
 import { KAFKA_ERROR } from '../../protocol/kafka/errors.ts';
 import { CAPACITY_INTERVAL_MS } from '../controller/capacityPoll.ts';
-import { ConfiguredCluster } from '../frontends/testing/configuredCluster.ts';
+import { ConfiguredCluster } from '../testing/configuredCluster.ts';
 import { checkInvariants } from '../state/invariants.ts';
 import { PART_COUNT_MAX, mergedParts, partsOf } from '../state/segmentParts.ts';
 import type { SegmentRecord } from '../state/types.ts';

@@ -5,7 +5,7 @@ import { APIS } from '../../protocol/client/apis.ts';
 import { installZlib } from '../../protocol/compression/decompress.ts';
 import { RecordBatchBuilder } from '../../protocol/recordBatchBuilder.ts';
 import { compressBatch } from '../../protocol/testing/foreignBatches.ts';
-import { SecuredNode } from '../frontends/testing/securedNode.ts';
+import { SecuredNode } from '../testing/securedNode.ts';
 
 installZlib(zlib);
 

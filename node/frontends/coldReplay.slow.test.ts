@@ -3,8 +3,8 @@ import { KIB, MIB } from '../../base/units.ts';
 import { KAFKA_APIS } from '../../protocol/kafka/messages/index.ts';
 import { endOffsetOf } from '../../protocol/recordBatch.ts';
 import { OBJECT_SIZES } from '../tiering/settings.ts';
-import { KafkaTransactor } from './testing/kafkaTransactor.ts';
-import { EVICTED, TieredCluster } from './testing/tiering/tieredCluster.ts';
+import { KafkaTransactor } from '../testing/kafkaTransactor.ts';
+import { EVICTED, TieredCluster } from '../testing/tiering/tieredCluster.ts';
 
 const TOPIC_COUNT = 30;
 /** The first segment of each topic is evicted. */

@@ -7,7 +7,7 @@ import { MIB } from '../../base/units.ts';
 import { APIS } from '../../protocol/client/apis.ts';
 import { SimBinaryClient } from '../sim/simBinaryClient.ts';
 import { clientAddressOf } from '../sim/simClients.ts';
-import { SecuredNode } from './testing/securedNode.ts';
+import { SecuredNode } from '../testing/securedNode.ts';
 
 test('ConnectionLimit counts every refusal and logs one line for many', () => {
   const clock = new ManualClock();

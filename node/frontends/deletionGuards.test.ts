@@ -6,8 +6,8 @@ import { APIS } from '../../protocol/client/apis.ts';
 import { ROLL_SEGMENT } from '../../protocol/peer/replicas.ts';
 import { remainingPlaces } from '../state/loss.ts';
 import { remoteOf, uploadedTo } from '../state/tiering/remoteLog.ts';
-import { LossyCluster } from './testing/lossyCluster.ts';
-import { COMPACTED, EVICTED } from './testing/tiering/tieredCluster.ts';
+import { LossyCluster } from '../testing/lossyCluster.ts';
+import { COMPACTED, EVICTED } from '../testing/tiering/tieredCluster.ts';
 
 const SMALL = { 'segment.entries': '4' };
 

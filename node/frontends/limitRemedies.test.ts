@@ -7,9 +7,9 @@ import { APIS } from '../../protocol/client/apis.ts';
 import { KAFKA_APIS } from '../../protocol/kafka/messages/index.ts';
 import { CAPACITY_INTERVAL_MS } from '../controller/capacityPoll.ts';
 import { maxGroupsAt, maxPartitionsAt, maxTransactionalIdsAt } from '../state/limits.ts';
-import { ConfiguredCluster } from './testing/configuredCluster.ts';
-import { KafkaTransactor } from './testing/kafkaTransactor.ts';
-import { SecuredNode } from './testing/securedNode.ts';
+import { ConfiguredCluster } from '../testing/configuredCluster.ts';
+import { KafkaTransactor } from '../testing/kafkaTransactor.ts';
+import { SecuredNode } from '../testing/securedNode.ts';
 
 const SMALL_HEAP_BYTES = 80 * KIB;
 

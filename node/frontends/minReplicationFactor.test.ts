@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import { APIS } from '../../protocol/client/apis.ts';
 import { KAFKA_ERROR } from '../../protocol/kafka/errors.ts';
-import { ConfiguredCluster } from './testing/configuredCluster.ts';
+import { ConfiguredCluster } from '../testing/configuredCluster.ts';
 
 test('minReplicationFactor rejects lower factors, and accepts what it advises', async () => {
   const world = await new ConfiguredCluster(3, { limits: { minReplicationFactor: 3 } }).start();

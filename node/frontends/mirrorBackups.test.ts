@@ -10,7 +10,7 @@ import { setBaseOffset } from '../../protocol/recordBatch.ts';
 import { keyedBatch } from '../compaction/testing/keyedBatches.ts';
 import { SimBinaryClient } from '../sim/simBinaryClient.ts';
 import { clientAddressOf } from '../sim/simClients.ts';
-import { COMPACTED, EVICTED, TieredCluster } from './testing/tiering/tieredCluster.ts';
+import { COMPACTED, EVICTED, TieredCluster } from '../testing/tiering/tieredCluster.ts';
 
 const topic = 'copy';
 

@@ -6,7 +6,7 @@ import { KIB, MIB } from '../../base/units.ts';
 import { MirrorWorker } from '../../client/mirror/worker/worker.ts';
 import { ModelCluster } from '../sim/workloads/mirror/modelSource.ts';
 import { simSides } from '../sim/workloads/mirror/simSides.ts';
-import { ConfiguredCluster } from './testing/configuredCluster.ts';
+import { ConfiguredCluster } from '../testing/configuredCluster.ts';
 
 const LARGE_BYTES = 300_000;
 /** Configs are copied, and problems reported, within this time. */

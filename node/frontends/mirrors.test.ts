@@ -14,8 +14,8 @@ import { setBaseOffset, setPartitionLeaderEpoch } from '../../protocol/recordBat
 import { keyedBatch, recordsIn } from '../compaction/testing/keyedBatches.ts';
 import { decodeSnapshot, encodeSnapshot } from '../state/codec/snapshotCodec.ts';
 import { MutableMetadata } from '../state/mutableMetadata.ts';
-import { KafkaTransactor } from './testing/kafkaTransactor.ts';
-import { QueueCluster } from './testing/queueCluster.ts';
+import { KafkaTransactor } from '../testing/kafkaTransactor.ts';
+import { QueueCluster } from '../testing/queueCluster.ts';
 
 type Change = MirrorChange extends infer Each
   ? Each extends unknown

@@ -16,7 +16,7 @@ import { unpackArchive } from '../../base/testing/archive.ts';
 import type { SimClusterOptions } from '../sim/simCluster.ts';
 import type { SimDisk } from '../sim/simDisk.ts';
 import { committedPosition } from '../state/queries.ts';
-import { TieredCluster } from './testing/tiering/tieredCluster.ts';
+import { TieredCluster } from '../testing/tiering/tieredCluster.ts';
 
 const TEST_MS_MAX = 60_000;
 const RELEASES = ['0.4.0', '0.5.0', '0.6.0', '0.7.0'];

@@ -16,7 +16,7 @@ import { RealClock } from '../io/realClock.ts';
 import { TcpNetwork } from '../io/tcpNetwork.ts';
 import { StreamPeerTransport } from './peerTransport.ts';
 import type { PeerTransportOptions } from './peerContext.ts';
-import { FakeNetwork } from '../frontends/testing/fakeNetwork.ts';
+import { FakeNetwork } from '../testing/fakeNetwork.ts';
 import { ManualClock } from '../../base/testing/manualClock.ts';
 
 const CLUSTER = 'c'.repeat(32);

@@ -12,9 +12,9 @@ import { keyedBatch } from '../compaction/testing/keyedBatches.ts';
 import type { Machine } from '../sim/simCluster.ts';
 import { checkInvariants } from '../state/invariants.ts';
 import { isUploaded, uploadedTo } from '../state/tiering/remoteLog.ts';
-import { KafkaTransactor } from '../frontends/testing/kafkaTransactor.ts';
-import { LossyCluster } from '../frontends/testing/lossyCluster.ts';
-import { COMPACTED, tableOf } from '../frontends/testing/tiering/tieredCluster.ts';
+import { KafkaTransactor } from '../testing/kafkaTransactor.ts';
+import { LossyCluster } from '../testing/lossyCluster.ts';
+import { COMPACTED, tableOf } from '../testing/tiering/tieredCluster.ts';
 
 const TIERED = { 'segment.entries': '4' };
 const LOCAL = { ...TIERED, 'remote.storage.enable': 'false' };

@@ -6,7 +6,7 @@ import { KAFKA_ERROR } from '../../protocol/kafka/errors.ts';
 import { KAFKA_APIS } from '../../protocol/kafka/messages/index.ts';
 import { baseOffsetOf } from '../../protocol/recordBatch.ts';
 import { REPORT_INTERVAL_MS } from '../coordinators/lag/lagReport.ts';
-import { KafkaCluster, TOPIC } from '../frontends/testing/kafkaCluster.ts';
+import { KafkaCluster, TOPIC } from '../testing/kafkaCluster.ts';
 import { SimBinaryClient } from '../sim/simBinaryClient.ts';
 import { clientAddressOf } from '../sim/simClients.ts';
 import { metadataLeader } from '../sim/stage.ts';

@@ -3,7 +3,7 @@ import { expect, test } from '@jest/globals';
 import { KAFKA_APIS } from '../../protocol/kafka/messages/index.ts';
 import { baseOffsetOf, recordsCountOf, splitBatches } from '../../protocol/recordBatch.ts';
 import { ARRIVAL_MS_MAX } from '../controller/recovery/awaitedNodes.ts';
-import { KafkaCluster, TOPIC } from '../frontends/testing/kafkaCluster.ts';
+import { KafkaCluster, TOPIC } from '../testing/kafkaCluster.ts';
 import type { Machine } from '../sim/simCluster.ts';
 import { ManualClock } from '../../base/testing/manualClock.ts';
 import { openStorage } from '../storage/engine.ts';

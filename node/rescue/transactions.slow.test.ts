@@ -3,7 +3,7 @@ import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { assertDefined } from '../../base/assert.ts';
 import { ManualClock } from '../../base/testing/manualClock.ts';
 import type { Client } from '../../client/client.ts';
-import { ConfiguredCluster } from '../frontends/testing/configuredCluster.ts';
+import { ConfiguredCluster } from '../testing/configuredCluster.ts';
 import { recordsIn } from '../compaction/testing/keyedBatches.ts';
 import { batchSpots, rotBody } from '../sim/copyRot.ts';
 import { clientAddressOf } from '../sim/simClients.ts';

@@ -1,7 +1,7 @@
 import { test } from '@jest/globals';
 import assert from 'node:assert/strict';
-import { LASTING, sourceOf } from '../frontends/testing/tiering/backupFixtures.ts';
-import { EVICTED, TieredCluster } from '../frontends/testing/tiering/tieredCluster.ts';
+import { LASTING, sourceOf } from '../testing/tiering/backupFixtures.ts';
+import { EVICTED, TieredCluster } from '../testing/tiering/tieredCluster.ts';
 import { storeError } from '../../base/system/objectStore.ts';
 import type { StoreReader } from '../../base/system/objectStore.ts';
 import { isWalrusError } from '../../base/errors.ts';

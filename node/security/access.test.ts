@@ -11,9 +11,9 @@ import { startScram } from '../../protocol/scram.ts';
 import { TEXT_COMMANDS, parseTextCommand } from '../../protocol/text.ts';
 import type { SimBinaryClient } from '../sim/simBinaryClient.ts';
 import { SERVED } from '../frontends/kafka/handlers.ts';
-import { KAFKA_SAMPLES } from '../frontends/testing/kafkaSamples/index.ts';
-import { ANN, MECHANISM, SecuredNode } from '../frontends/testing/securedNode.ts';
-import { needsOf } from '../frontends/testing/requiredAcls.ts';
+import { KAFKA_SAMPLES } from '../testing/kafkaSamples/index.ts';
+import { ANN, MECHANISM, SecuredNode } from '../testing/securedNode.ts';
+import { needsOf } from '../testing/requiredAcls.ts';
 import { FAILURE_COUNT_MAX, FAILURE_PAUSE_MS } from './authenticator.ts';
 
 const CLAIM = { transactionalId: 'app', producerId: 1, producerEpoch: 0 };

@@ -59,7 +59,7 @@ const PROGRAM = `
     const isOn = 'globalThis.planted === ' + JSON.stringify(name);
     return { file, find, replace: '(' + isOn + ' ? ' + replace + ' : ' + find + ')' };
   }));
-  const { accessTrial } = await import('${ROOT}/node/frontends/testing/accessTrial.ts');
+  const { accessTrial } = await import('${ROOT}/node/testing/accessTrial.ts');
   check();
   for (const name of ['none', ...bugs.map(([each]) => each)]) {
     globalThis.planted = name;

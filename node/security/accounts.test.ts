@@ -6,7 +6,7 @@ import { KAFKA_APIS } from '../../protocol/kafka/messages/index.ts';
 import { provePassword, startScram } from '../../protocol/scram.ts';
 import type { MetadataChange } from '../state/change.ts';
 import { MutableMetadata } from '../state/mutableMetadata.ts';
-import { ANN, MECHANISM, SecuredNode, math } from '../frontends/testing/securedNode.ts';
+import { ANN, MECHANISM, SecuredNode, math } from '../testing/securedNode.ts';
 import { Accounts } from './accounts.ts';
 
 const DESCRIBE = { name: 'DescribeTopic', request: { topic: 'orders' } } as const;

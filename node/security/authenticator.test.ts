@@ -1,6 +1,6 @@
 /** What the audit log says about logins that fail. */
 import { expect, test } from '@jest/globals';
-import { SecuredNode } from '../frontends/testing/securedNode.ts';
+import { SecuredNode } from '../testing/securedNode.ts';
 
 const FAILED = { category: 'audit', event: 'sign-in', outcome: 'failed' };
 const address = expect.any(String) as unknown;

@@ -4,7 +4,7 @@ import type { AccessRule, RuleOperation } from '../../base/access/access.ts';
 import { logIndex } from '../../base/units.ts';
 import { APIS } from '../../protocol/client/apis.ts';
 import { inVersion } from '../../protocol/client/codec.ts';
-import { SecuredNode } from '../frontends/testing/securedNode.ts';
+import { SecuredNode } from '../testing/securedNode.ts';
 import { AccessRules } from '../state/accessRules.ts';
 import { onTopic } from './guard.ts';
 

@@ -7,7 +7,7 @@ import { APIS } from '../../protocol/client/apis.ts';
 import { KAFKA_ERROR } from '../../protocol/kafka/errors.ts';
 import { KAFKA_APIS } from '../../protocol/kafka/messages/index.ts';
 import { decodeSnapshot, encodeSnapshot } from '../state/codec/snapshotCodec.ts';
-import { SecuredNode } from '../frontends/testing/securedNode.ts';
+import { SecuredNode } from '../testing/securedNode.ts';
 
 const PRINTABLE = ['billing:v2', ' my app, 2*', `it's "$(echo x)"`, 'größe 🦭'];
 const IDS = [...PRINTABLE, 'a\n\0\u001b[2J\u009b\u202e\u{e0001}'];

@@ -3,8 +3,8 @@ import { ByteReader } from '../../base/binary/bytes.ts';
 import { APIS } from '../../protocol/client/apis.ts';
 import { BodyWriter } from '../../protocol/client/codec.ts';
 import { deadLetterUserOf } from '../coordinators/groups/groupSettings.ts';
-import { HttpCluster, basic } from '../frontends/testing/httpCluster.ts';
-import { SecuredNode } from '../frontends/testing/securedNode.ts';
+import { HttpCluster, basic } from '../testing/httpCluster.ts';
+import { SecuredNode } from '../testing/securedNode.ts';
 import { decodeSnapshot, encodeSnapshot } from '../state/codec/snapshotCodec.ts';
 import { onGroup, onTopic } from './guard.ts';
 

@@ -4,7 +4,7 @@ import { OPTIONAL_LOGIN } from '../../base/access/logins.ts';
 import type { LoginPolicy } from '../../base/access/logins.ts';
 import { APIS } from '../../protocol/client/apis.ts';
 import { KAFKA_APIS } from '../../protocol/kafka/messages/index.ts';
-import { SecuredNode } from '../frontends/testing/securedNode.ts';
+import { SecuredNode } from '../testing/securedNode.ts';
 import { unmatchedPrincipalsOf } from '../state/access.ts';
 import type { NameForm } from '../state/nameForms.ts';
 

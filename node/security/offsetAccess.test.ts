@@ -4,7 +4,7 @@ import type { Access } from '../../base/access/access.ts';
 import { APIS } from '../../protocol/client/apis.ts';
 import { KAFKA_ERROR as K } from '../../protocol/kafka/errors.ts';
 import { KAFKA_APIS } from '../../protocol/kafka/messages/index.ts';
-import { SecuredNode } from '../frontends/testing/securedNode.ts';
+import { SecuredNode } from '../testing/securedNode.ts';
 import { onCluster, onGroup, onTopic } from './guard.ts';
 
 const { ListGroups, OffsetCommit, OffsetDelete, OffsetFetch } = KAFKA_APIS;

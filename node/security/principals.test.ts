@@ -5,7 +5,7 @@ import { groupPrincipal } from '../../base/access/principals.ts';
 import { KAFKA_APIS } from '../../protocol/kafka/messages/index.ts';
 import { OAUTHBEARER, bearerMessage } from '../../protocol/oauthBearer.ts';
 import { bindingOf } from '../frontends/kafka/aclRules.ts';
-import { HttpCluster, basic } from '../frontends/testing/httpCluster.ts';
+import { HttpCluster, basic } from '../testing/httpCluster.ts';
 import { onGroup, onTopic } from './guard.ts';
 
 const STAFF = 'Group:corp:staff';

@@ -2,7 +2,7 @@
 import { expect, test } from '@jest/globals';
 import { KAFKA_ERROR } from '../../protocol/kafka/errors.ts';
 import { KAFKA_APIS } from '../../protocol/kafka/messages/index.ts';
-import { MECHANISM, SecuredNode } from '../frontends/testing/securedNode.ts';
+import { MECHANISM, SecuredNode } from '../testing/securedNode.ts';
 import { GUESS_INTERVAL_MS, QUEUE_MS_MAX } from './passwordQueue.ts';
 
 const MECHANISMS = ['PLAIN', MECHANISM] as const;

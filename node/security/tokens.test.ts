@@ -5,7 +5,7 @@ import { WalrusError } from '../../base/errors.ts';
 import { KAFKA_ERROR } from '../../protocol/kafka/errors.ts';
 import { KAFKA_APIS } from '../../protocol/kafka/messages/index.ts';
 import { OAUTHBEARER, bearerMessage } from '../../protocol/oauthBearer.ts';
-import { HttpCluster } from '../frontends/testing/httpCluster.ts';
+import { HttpCluster } from '../testing/httpCluster.ts';
 import type { SimKafkaClient } from '../sim/simKafkaClient.ts';
 import { TokenSession } from './tokenSession.ts';
 

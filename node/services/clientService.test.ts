@@ -7,7 +7,7 @@ import { KAFKA_APIS } from '../../protocol/kafka/messages/index.ts';
 import { ABANDONED_MS } from '../coordinators/lag/abandonment.ts';
 import { REPORT_INTERVAL_MS } from '../coordinators/lag/lagReport.ts';
 import { OffsetMoves } from '../coordinators/lag/offsetMoves.ts';
-import { HttpCluster, basic } from '../frontends/testing/httpCluster.ts';
+import { HttpCluster, basic } from '../testing/httpCluster.ts';
 import { clientAddressOf } from '../sim/simClients.ts';
 import { SimKafkaClient } from '../sim/simKafkaClient.ts';
 import { CLIENT_COUNT_MAX, LINGER_MS } from './admin/localClients.ts';

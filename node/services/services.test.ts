@@ -3,7 +3,7 @@ import { beforeAll, expect, jest, test } from '@jest/globals';
 import { isWalrusError } from '../../base/errors.ts';
 import { SILENT } from '../../base/system/log.ts';
 import { SeededRandom } from '../../base/system/random.ts';
-import { SecuredNode, math } from '../frontends/testing/securedNode.ts';
+import { SecuredNode, math } from '../testing/securedNode.ts';
 import { NO_METRICS } from '../metrics/metrics.ts';
 import { AuditLog } from '../security/auditLog.ts';
 import { Principal } from '../security/principal.ts';

@@ -1,7 +1,7 @@
 import { beforeAll, expect, jest, test } from '@jest/globals';
 import { KAFKA_APIS } from '../../protocol/kafka/messages/index.ts';
 import { RecordBatchBuilder } from '../../protocol/recordBatchBuilder.ts';
-import { SecuredNode } from '../frontends/testing/securedNode.ts';
+import { SecuredNode } from '../testing/securedNode.ts';
 import { NO_TRAFFIC, sumOfTraffic } from '../metrics/trafficMeter.ts';
 
 let node: SecuredNode;

@@ -2,8 +2,8 @@
 import { expect, test } from '@jest/globals';
 import { TRANSACTION_MAX_TIMEOUT_MS } from '../../base/cluster/limits.ts';
 import { setLeaving } from '../controller/placement/decommission.ts';
-import { ConfiguredCluster } from '../frontends/testing/configuredCluster.ts';
-import { KafkaTransactor } from '../frontends/testing/kafkaTransactor.ts';
+import { ConfiguredCluster } from '../testing/configuredCluster.ts';
+import { KafkaTransactor } from '../testing/kafkaTransactor.ts';
 import { unsealedSegment } from '../state/queries.ts';
 import { KafkaCaller } from './bank/kafkaCaller.ts';
 import type { Machine } from './simCluster.ts';

@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import { effort } from '../../base/testing/effort.ts';
-import { LASTING } from '../frontends/testing/tiering/backupFixtures.ts';
-import { TieredCluster } from '../frontends/testing/tiering/tieredCluster.ts';
+import { LASTING } from '../testing/tiering/backupFixtures.ts';
+import { TieredCluster } from '../testing/tiering/tieredCluster.ts';
 import { backupKeys } from '../tiering/layout.ts';
 import type { SimClusterOptions } from '../sim/simCluster.ts';
 

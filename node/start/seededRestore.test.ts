@@ -1,5 +1,5 @@
 import { beforeAll, expect, test } from '@jest/globals';
-import { TieredCluster } from '../frontends/testing/tiering/tieredCluster.ts';
+import { TieredCluster } from '../testing/tiering/tieredCluster.ts';
 import type { RestoreSource } from '../restore/backupSource.ts';
 
 const seeds = ['node-1:6001', 'node-2:6001', 'node-3:6001'];

@@ -2,7 +2,7 @@ import { expect, test } from '@jest/globals';
 import { storeFailing, storeWithoutScheme } from '../../protocol/admin/doctor/findings/tiering.ts';
 import type { SimStore } from '../sim/simStore.ts';
 import { uploadedTo } from '../state/tiering/remoteLog.ts';
-import { EVICTED, TieredCluster } from '../frontends/testing/tiering/tieredCluster.ts';
+import { EVICTED, TieredCluster } from '../testing/tiering/tieredCluster.ts';
 
 const LARGE_BYTES = 200_000;
 

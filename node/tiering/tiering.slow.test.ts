@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import { allFound, runTrials } from '../../base/testing/plantedTrials.ts';
 import type { TrialBugs } from '../../base/testing/plantedTrials.ts';
-import { TIERING_TRIALS } from '../frontends/testing/tiering/tieringTrials.ts';
+import { TIERING_TRIALS } from '../testing/tiering/tieringTrials.ts';
 
 const TIERING = 'node/tiering';
 const BACKUP = 'node/backup';
@@ -78,6 +78,6 @@ const BUGS: TrialBugs = {
 };
 
 test('tiered storage keeps its promises, and each planted bug breaks one', async () => {
-  const modules = { TIERING_TRIALS: 'node/frontends/testing/tiering/tieringTrials.ts' };
+  const modules = { TIERING_TRIALS: 'node/testing/tiering/tieringTrials.ts' };
   expect(await runTrials(modules, BUGS)).toEqual(allFound(TIERING_TRIALS, BUGS));
 });

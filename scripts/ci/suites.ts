@@ -62,26 +62,26 @@ const FRAMEWORK_NEEDS: Partial<Record<Framework, Partial<Suite>>> = {
 const KUBERNETES_MINUTES_DEFAULT = 4;
 /** `pod/pod` stands for `e2e/pod/pod.e2e.ts`. */
 export const KUBERNETES_MINUTES: Readonly<Record<string, number>> = {
-  'cases/autoscaler': 6,
-  'cases/company': 8,
-  'cases/core': 7,
-  'cases/emptyVolumes': 9,
-  'cases/failures': 6,
-  'cases/growing': 6,
-  'cases/hosts': 7,
-  'cases/killed': 10,
-  'cases/lostQuorum': 7,
-  'cases/mirror': 7,
-  'cases/nodesPerHost': 8,
-  'cases/poolMove': 8,
-  'cases/poolUnattended': 9,
-  'cases/poolUpgrade': 9,
-  'cases/quickstart': 9,
-  'cases/returningHosts': 7,
-  'cases/security': 6,
-  'cases/tiering': 8,
-  'cases/upgrade': 14,
-  'cases/volumes': 10,
+  'kubernetes/autoscaler': 6,
+  'kubernetes/company': 8,
+  'kubernetes/core': 7,
+  'kubernetes/emptyVolumes': 9,
+  'kubernetes/failures': 6,
+  'kubernetes/growing': 6,
+  'kubernetes/hosts': 7,
+  'kubernetes/killed': 10,
+  'kubernetes/lostQuorum': 7,
+  'kubernetes/mirror': 7,
+  'kubernetes/nodesPerHost': 8,
+  'kubernetes/poolMove': 8,
+  'kubernetes/poolUnattended': 9,
+  'kubernetes/poolUpgrade': 9,
+  'kubernetes/quickstart': 9,
+  'kubernetes/returningHosts': 7,
+  'kubernetes/security': 6,
+  'kubernetes/tiering': 8,
+  'kubernetes/upgrade': 14,
+  'kubernetes/volumes': 10,
   'crd/crd': 3,
   'crd/oldest': 1,
   'helm/chart': 2,
@@ -91,7 +91,7 @@ export const KUBERNETES_MINUTES: Readonly<Record<string, number>> = {
   'pod/service': 2,
 };
 /** These start a cluster of their own, named `hosts`. */
-const OWN_CLUSTER = /^cases\/(emptyVolumes|hosts|nodesPerHost|pool.*|returningHosts)$/;
+const OWN_CLUSTER = /^kubernetes\/(emptyVolumes|hosts|nodesPerHost|pool.*|returningHosts)$/;
 
 /** `.ci/verify`. Suites that have never passed run in this order. */
 export const VERIFY: readonly VerifiedSuite[] = [
@@ -208,7 +208,7 @@ function kubernetesRow(file: string): Suite {
   const hasOwnCluster = OWN_CLUSTER.test(name);
   const up = hasOwnCluster ? '' : 'npm run e2e:up -- --monitoring && npm run e2e:image && ';
   return {
-    name: `k8s/${name}`,
+    name: `k8s/${name.replace('kubernetes/', '')}`,
     minutes: KUBERNETES_MINUTES[name] ?? KUBERNETES_MINUTES_DEFAULT,
     command: `export E2E_CLUSTER=ci; ${up}npm run e2e --`,
     tests: file,

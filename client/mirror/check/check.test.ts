@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import { FEATURE_LEVEL_MAX } from '../../../base/cluster/features.ts';
-import { SecuredNode } from '../../../node/frontends/testing/securedNode.ts';
+import { SecuredNode } from '../../../node/testing/securedNode.ts';
 import * as limits from '../../../node/state/limits.ts';
 import { KAFKA_ERROR } from '../../../protocol/kafka/errors.ts';
 import { selectionOf } from '../selection.ts';

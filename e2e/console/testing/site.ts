@@ -8,7 +8,7 @@ import type { Browser, Locator, Page } from 'playwright-core';
 import { connect } from '../../../client/index.ts';
 import type { Client } from '../../../client/index.ts';
 import { waitFor } from '../../../scripts/tools/wait.ts';
-import { Cluster } from '../../chaos/cluster.ts';
+import { Cluster } from '../../launcher/cluster.ts';
 
 export const WAIT_MS_MAX = 60_000;
 /** A folder that gets a picture of each page in both themes. */

@@ -1,6 +1,6 @@
 /** Ordinary applications produce and consume in groups, through rollovers and a rolling restart. */
 import path from 'node:path';
-import type { Cluster } from '../../chaos/cluster.ts';
+import type { Cluster } from '../../launcher/cluster.ts';
 import type { Run } from '../outcome.ts';
 import { startWalrus } from '../servers.ts';
 import type { Application } from './applications.ts';

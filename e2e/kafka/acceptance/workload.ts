@@ -1,6 +1,6 @@
 /** One application at work: a topic and a producer for each mode, and a group that reads them. */
 import path from 'node:path';
-import type { Cluster } from '../../chaos/cluster.ts';
+import type { Cluster } from '../../launcher/cluster.ts';
 import { pause, waitFor } from '../../../scripts/tools/wait.ts';
 import { ClientProcess } from '../clientProcess.ts';
 import { stableMembersOf } from '../coordinator.ts';

@@ -2,7 +2,7 @@
 import type { AccessRule, Resource, RuleOperation } from '../../../base/access/access.ts';
 import { OPERATIONS, RESOURCES, ruleProblem } from '../../../base/access/access.ts';
 import { bindingOf } from '../../../node/frontends/kafka/aclRules.ts';
-import { KAFKA_SAMPLES } from '../../../node/frontends/testing/kafkaSamples/index.ts';
+import { KAFKA_SAMPLES } from '../../../node/testing/kafkaSamples/index.ts';
 import { KAFKA_ERROR } from '../../../protocol/kafka/errors.ts';
 import { KAFKA_APIS } from '../../../protocol/kafka/messages/index.ts';
 import { waitFor } from '../../../scripts/tools/wait.ts';

@@ -7,7 +7,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Framework } from '../../../scripts/ci/kafkaSuites.ts';
 import { assertDefined } from '../../../base/assert.ts';
 import { pause } from '../../../scripts/tools/wait.ts';
-import type { Cluster } from '../../chaos/cluster.ts';
+import type { Cluster } from '../../launcher/cluster.ts';
 import { ClientProcess, outputOf } from '../clientProcess.ts';
 import { installOne, javaCommand } from '../install.ts';
 import type { PackageName } from '../install.ts';

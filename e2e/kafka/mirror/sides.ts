@@ -1,7 +1,7 @@
 /** The two clusters of the mirror suite, and the programs that use them. */
 import path from 'node:path';
 import { waitFor } from '../../../scripts/tools/wait.ts';
-import type { Cluster } from '../../chaos/cluster.ts';
+import type { Cluster } from '../../launcher/cluster.ts';
 import { ClientProcess } from '../clientProcess.ts';
 import { eventually, expectEqual } from '../frameworks/site.ts';
 import { PROGRAMS } from '../groupClients.ts';

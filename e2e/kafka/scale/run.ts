@@ -5,7 +5,7 @@
 import path from 'node:path';
 import { connect } from '../../../client/index.ts';
 import { pause, waitFor } from '../../../scripts/tools/wait.ts';
-import type { Cluster } from '../../chaos/cluster.ts';
+import type { Cluster } from '../../launcher/cluster.ts';
 import { untilLeft } from '../../chaos/longFaults.ts';
 import {
   type Application,

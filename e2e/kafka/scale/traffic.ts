@@ -1,6 +1,6 @@
 /** Compares where the clients of each topic are with where its leaders are. */
 import { pause } from '../../../scripts/tools/wait.ts';
-import type { Cluster } from '../../chaos/cluster.ts';
+import type { Cluster } from '../../launcher/cluster.ts';
 import { Wire } from '../wire.ts';
 
 /** Each partition gets records within this time. */

@@ -5,7 +5,7 @@ import { diagnose } from '../../../protocol/admin/doctor/diagnose.ts';
 import { APIS } from '../../../protocol/client/apis.ts';
 import { READ_SEGMENT } from '../../../protocol/peer/replicas.ts';
 import { LeaderAdmin } from '../../admin/leaderAdmin.ts';
-import { SecuredNode } from '../../frontends/testing/securedNode.ts';
+import { SecuredNode } from '../../testing/securedNode.ts';
 import { onCluster } from '../../security/guard.ts';
 import { healthOf } from '../../services/admin/health.ts';
 import { SimClients } from '../../sim/simClients.ts';

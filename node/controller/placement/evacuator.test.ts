@@ -4,8 +4,8 @@ import { nodeId } from '../../../base/units.ts';
 import type { ClusterStatus } from '../../../protocol/admin/types.ts';
 import { CAN_RESTART, CLUSTER_STATUS } from '../../../protocol/peer/admin.ts';
 import { LeaderAdmin } from '../../admin/leaderAdmin.ts';
-import { LossyCluster } from '../../frontends/testing/lossyCluster.ts';
-import { tableOf } from '../../frontends/testing/tiering/tieredCluster.ts';
+import { LossyCluster } from '../../testing/lossyCluster.ts';
+import { tableOf } from '../../testing/tiering/tieredCluster.ts';
 
 const LOCAL = { 'segment.entries': '4', 'remote.storage.enable': 'false' };
 

@@ -2,7 +2,7 @@
 import { afterEach, beforeAll, expect, test } from '@jest/globals';
 import { KAFKA_ERROR as K } from '../../../protocol/kafka/errors.ts';
 import { KAFKA_APIS } from '../../../protocol/kafka/messages/index.ts';
-import { ConfiguredCluster } from '../../frontends/testing/configuredCluster.ts';
+import { ConfiguredCluster } from '../../testing/configuredCluster.ts';
 import { keyedBatch } from '../../compaction/testing/keyedBatches.ts';
 import { checkInvariants } from '../../state/invariants.ts';
 import type { SegmentRecord } from '../../state/types.ts';

@@ -5,7 +5,7 @@ import type { TopicSettingChanges } from '../../../base/configs/topicSettings.ts
 import { KIB, MIB, offset } from '../../../base/units.ts';
 import { APIS } from '../../../protocol/client/apis.ts';
 import { RecordBatchBuilder } from '../../../protocol/recordBatchBuilder.ts';
-import { SecuredNode } from '../../frontends/testing/securedNode.ts';
+import { SecuredNode } from '../../testing/securedNode.ts';
 import type { Machine } from '../../sim/simCluster.ts';
 import { CRASH_ONLY } from '../../sim/simDisk.ts';
 import { unsealedSegment } from '../../state/queries.ts';

@@ -1,7 +1,7 @@
 /** A shared cursor never reports the end of a closed segment as the end of its topic. */
 import { expect, test } from '@jest/globals';
 import { APIS } from '../../../protocol/client/apis.ts';
-import { KafkaCluster, TOPIC } from '../../frontends/testing/kafkaCluster.ts';
+import { KafkaCluster, TOPIC } from '../../testing/kafkaCluster.ts';
 import { SimBinaryClient } from '../../sim/simBinaryClient.ts';
 import { clientAddressOf } from '../../sim/simClients.ts';
 import type { Machine } from '../../sim/simCluster.ts';

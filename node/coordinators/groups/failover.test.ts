@@ -5,7 +5,7 @@ import { KAFKA_ERROR as K } from '../../../protocol/kafka/errors.ts';
 import { KAFKA_APIS } from '../../../protocol/kafka/messages/index.ts';
 import { GroupStage } from './testing/groupStage.ts';
 import type { Claim } from './testing/groupStage.ts';
-import { keepClients } from '../../frontends/testing/keepClients.ts';
+import { keepClients } from '../../testing/keepClients.ts';
 
 const { Heartbeat, LeaveGroup, DeleteGroups, SyncGroup } = KAFKA_APIS;
 const FIVE = { committedOffset: 5 };

@@ -4,7 +4,7 @@ import type { ByteStream } from '../../../base/system/network.ts';
 import { APIS } from '../../../protocol/client/apis.ts';
 import { KAFKA_APIS } from '../../../protocol/kafka/messages/index.ts';
 import { ClientStream } from '../../frontends/clientStream.ts';
-import { QueueCluster } from '../../frontends/testing/queueCluster.ts';
+import { QueueCluster } from '../../testing/queueCluster.ts';
 import { ResponseMemory } from '../../log/read/responseMemory.ts';
 import { keyedBatch } from '../../compaction/testing/keyedBatches.ts';
 import { SimBinaryClient } from '../../sim/simBinaryClient.ts';

@@ -2,7 +2,7 @@
 import { expect, test } from '@jest/globals';
 import { headersOf } from '../../../client/consumer/consumedBatch.ts';
 import { DEAD_LETTER_HEADER } from '../../../protocol/deadLetter.ts';
-import { SecuredNode } from '../../frontends/testing/securedNode.ts';
+import { SecuredNode } from '../../testing/securedNode.ts';
 import { onGroup, onTopic } from '../../security/guard.ts';
 
 test('dead letters show only what the user who set them up may read', async () => {

@@ -1,7 +1,7 @@
 /** What becomes of unused queues at the cluster's limits. */
 import { expect, test } from '@jest/globals';
 import { APIS } from '../../../protocol/client/apis.ts';
-import { SecuredNode } from '../../frontends/testing/securedNode.ts';
+import { SecuredNode } from '../../testing/securedNode.ts';
 import { groupRecordOf } from '../../state/groupQueries.ts';
 import { maxGroupsAt } from '../../state/limits.ts';
 

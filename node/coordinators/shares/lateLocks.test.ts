@@ -1,7 +1,7 @@
 /** After a network fault, TCP delivers a lock that its worker no longer waits for. */
 import { expect, test } from '@jest/globals';
 import { APIS } from '../../../protocol/client/apis.ts';
-import { QueueCluster } from '../../frontends/testing/queueCluster.ts';
+import { QueueCluster } from '../../testing/queueCluster.ts';
 import { keyedBatch } from '../../compaction/testing/keyedBatches.ts';
 import { STORE_MS_MAX } from './shareStore.ts';
 

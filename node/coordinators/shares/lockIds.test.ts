@@ -1,6 +1,6 @@
 import { expect, jest, test } from '@jest/globals';
 import { APIS } from '../../../protocol/client/apis.ts';
-import { QueueCluster } from '../../frontends/testing/queueCluster.ts';
+import { QueueCluster } from '../../testing/queueCluster.ts';
 import { keyedBatch } from '../../compaction/testing/keyedBatches.ts';
 import { orNull } from '../../services/admin/health.ts';
 import { BootAdmission } from '../../start/bootAdmission.ts';

@@ -2,7 +2,7 @@
 import { expect, jest, test } from '@jest/globals';
 import { KAFKA_APIS } from '../../../protocol/kafka/messages/index.ts';
 import { MovePolicy } from '../../controller/balance/movePolicy.ts';
-import { QueueCluster } from '../../frontends/testing/queueCluster.ts';
+import { QueueCluster } from '../../testing/queueCluster.ts';
 import { keyedBatch } from '../../compaction/testing/keyedBatches.ts';
 import { RUNNING_JOBS_MS_MAX } from '../../state/lockHosts.ts';
 

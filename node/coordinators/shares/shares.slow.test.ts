@@ -10,11 +10,11 @@ import { type ReceiveRequest, type ShareAck } from '../../../protocol/client/que
 import { KAFKA_ERROR } from '../../../protocol/kafka/errors.ts';
 import { KAFKA_APIS } from '../../../protocol/kafka/messages/index.ts';
 import { RecordBatchBuilder } from '../../../protocol/recordBatchBuilder.ts';
-import type { Configs } from '../../frontends/testing/configuredCluster.ts';
-import { QueueCluster } from '../../frontends/testing/queueCluster.ts';
+import type { Configs } from '../../testing/configuredCluster.ts';
+import { QueueCluster } from '../../testing/queueCluster.ts';
 import { jobsIn } from '../../sim/workloads/jobQueue.ts';
-import { SecuredNode } from '../../frontends/testing/securedNode.ts';
-import { EVICTED, TieredCluster } from '../../frontends/testing/tiering/tieredCluster.ts';
+import { SecuredNode } from '../../testing/securedNode.ts';
+import { EVICTED, TieredCluster } from '../../testing/tiering/tieredCluster.ts';
 import { onGroup, onTopic } from '../../security/guard.ts';
 import { keyedBatch } from '../../compaction/testing/keyedBatches.ts';
 import { limitUsageOf } from '../../services/admin/limitUsage.ts';

@@ -7,8 +7,8 @@ import { APIS } from '../../../protocol/client/apis.ts';
 import { offset } from '../../../base/units.ts';
 import { SimBinaryClient } from '../../sim/simBinaryClient.ts';
 import { clientAddressOf } from '../../sim/simClients.ts';
-import { ConfiguredCluster } from '../testing/configuredCluster.ts';
-import type { Configs } from '../testing/configuredCluster.ts';
+import { ConfiguredCluster } from '../../testing/configuredCluster.ts';
+import type { Configs } from '../../testing/configuredCluster.ts';
 
 const world = new ConfiguredCluster(4);
 const clients: Client[] = [];

@@ -9,8 +9,8 @@ import type { Token } from '../../../protocol/http/access.ts';
 import { clientKeyOf } from '../../../protocol/scram.ts';
 import { signToken } from '../../security/sessionTokens.ts';
 import { SimStore } from '../../sim/simStore.ts';
-import { FakeExchange, HttpCluster, basic } from '../testing/httpCluster.ts';
-import { ANN, MECHANISM, math } from '../testing/securedNode.ts';
+import { FakeExchange, HttpCluster, basic } from '../../testing/httpCluster.ts';
+import { ANN, MECHANISM, math } from '../../testing/securedNode.ts';
 import { ROUTES } from './routes.ts';
 import { hostProblem, originProblem } from './sameOrigin.ts';
 

@@ -4,7 +4,7 @@ import { KIB } from '../../../base/units.ts';
 import type { Page } from '../../../protocol/http/records.ts';
 import { LocalShares } from '../../coordinators/shares/localShares.ts';
 import { ReachedBounds } from '../../start/reachedBounds.ts';
-import { HttpCluster } from '../testing/httpCluster.ts';
+import { HttpCluster } from '../../testing/httpCluster.ts';
 
 const RECEIVE = 'POST /queues/q/receive';
 const POLL = { topic: 'orders', waitMs: 20_000 };

@@ -3,7 +3,7 @@ import type { Cluster } from '../../../protocol/http/cluster.ts';
 import type { Segments, Topics } from '../../../protocol/http/topics.ts';
 import { resolveConfig } from '../../config/config.ts';
 import { setupOf } from '../../start/nodeOptions.ts';
-import { HttpCluster } from '../testing/httpCluster.ts';
+import { HttpCluster } from '../../testing/httpCluster.ts';
 
 test('a node that has just lost its quorum says so promptly', async () => {
   const http = await new HttpCluster('off', {

@@ -1,7 +1,7 @@
 /** Receiving and acknowledging over HTTP. */
 import { expect, test } from '@jest/globals';
 import type { HttpReceived } from '../../../protocol/http/queues.ts';
-import { HttpCluster } from '../testing/httpCluster.ts';
+import { HttpCluster } from '../../testing/httpCluster.ts';
 
 test('a failed record is listed until it is discarded', async () => {
   const http = await new HttpCluster('off').start();

@@ -5,7 +5,7 @@ import { MIB, offset } from '../../../base/units.ts';
 import { APIS } from '../../../protocol/client/apis.ts';
 import type { Page, Produced } from '../../../protocol/http/records.ts';
 import { partitionOf } from '../../../protocol/partitioner.ts';
-import { HttpCluster } from '../testing/httpCluster.ts';
+import { HttpCluster } from '../../testing/httpCluster.ts';
 import { HTTP_IDLE_MS_MAX } from './message.ts';
 import { SCAN_BYTES_MAX } from './records/pageBuilder.ts';
 

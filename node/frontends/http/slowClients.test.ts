@@ -1,6 +1,6 @@
 import { expect, jest, test } from '@jest/globals';
 import { KIB, MIB } from '../../../base/units.ts';
-import { HttpCluster } from '../testing/httpCluster.ts';
+import { HttpCluster } from '../../testing/httpCluster.ts';
 import { HTTP_IDLE_MS_MAX } from './message.ts';
 
 const POST = 'POST /topics/orders/values';

@@ -5,9 +5,9 @@ import type { Page } from '../../../protocol/http/records.ts';
 import type { Topic } from '../../../protocol/http/topics.ts';
 import { DOWNLOAD_AFTER_MS } from '../../coordinators/lag/unreadSearch.ts';
 import { remoteBytesOf } from '../../state/tiering/remoteLog.ts';
-import { HttpCluster } from '../testing/httpCluster.ts';
-import { KafkaTransactor } from '../testing/kafkaTransactor.ts';
-import { TieredCluster } from '../testing/tiering/tieredCluster.ts';
+import { HttpCluster } from '../../testing/httpCluster.ts';
+import { KafkaTransactor } from '../../testing/kafkaTransactor.ts';
+import { TieredCluster } from '../../testing/tiering/tieredCluster.ts';
 
 test('reads, counts and relative positions cross the hole of a restore', async () => {
   const original = await new TieredCluster({ nodeCount: 1 }).start();

@@ -4,7 +4,7 @@ import { FEATURE_LEVEL_MAX } from '../../../base/cluster/features.ts';
 import { KAFKA_ERROR } from '../../../protocol/kafka/errors.ts';
 import { KAFKA_APIS } from '../../../protocol/kafka/messages/index.ts';
 import { sortedRules } from '../../state/accessRules.ts';
-import { SecuredNode } from '../testing/securedNode.ts';
+import { SecuredNode } from '../../testing/securedNode.ts';
 
 const { CreateAcls, DeleteAcls, DeleteTopics, DescribeAcls, Metadata } = KAFKA_APIS;
 const VERSIONS = [1, 2, 3];

@@ -2,7 +2,7 @@
 import { expect, test } from '@jest/globals';
 import { KAFKA_ERROR as K } from '../../../protocol/kafka/errors.ts';
 import { KAFKA_APIS } from '../../../protocol/kafka/messages/index.ts';
-import { ConfiguredCluster } from '../testing/configuredCluster.ts';
+import { ConfiguredCluster } from '../../testing/configuredCluster.ts';
 
 const { ApiVersions, DescribeConfigs, IncrementalAlterConfigs, JoinGroup } = KAFKA_APIS;
 const QUICK = { groupInitialDelayMs: 0, groupMinSessionMs: 100 };

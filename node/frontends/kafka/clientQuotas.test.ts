@@ -3,7 +3,7 @@ import { beforeAll, beforeEach, expect, test } from '@jest/globals';
 import { UNLIMITED } from '../../../base/configs/namedNumbers.ts';
 import { KAFKA_ERROR as K } from '../../../protocol/kafka/errors.ts';
 import { KAFKA_APIS } from '../../../protocol/kafka/messages/index.ts';
-import { SecuredNode } from '../testing/securedNode.ts';
+import { SecuredNode } from '../../testing/securedNode.ts';
 
 const { AlterClientQuotas, DescribeClientQuotas } = KAFKA_APIS;
 const ANN = { entityType: 'user', entityName: 'ann' };

@@ -9,8 +9,8 @@ import { Authenticator } from '../../security/authenticator.ts';
 import { Principal } from '../../security/principal.ts';
 import { WalrusError } from '../../../base/errors.ts';
 import type { ServerLimits } from '../../server/serverContext.ts';
-import { fetchFrom, produceOf } from '../testing/ordersRequests.ts';
-import { SecuredNode } from '../testing/securedNode.ts';
+import { fetchFrom, produceOf } from '../../testing/ordersRequests.ts';
+import { SecuredNode } from '../../testing/securedNode.ts';
 import { SERVED } from './handlers.ts';
 import { HANDSHAKE_GRACE_MS } from './handshake.ts';
 

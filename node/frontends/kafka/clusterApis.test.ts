@@ -3,7 +3,7 @@ import { beforeAll, describe, expect, test } from '@jest/globals';
 import { FEATURE_LEVEL_MAX } from '../../../base/cluster/features.ts';
 import { KAFKA_ERROR as K } from '../../../protocol/kafka/errors.ts';
 import { KAFKA_APIS } from '../../../protocol/kafka/messages/index.ts';
-import { KafkaCluster, TOPIC } from '../testing/kafkaCluster.ts';
+import { KafkaCluster, TOPIC } from '../../testing/kafkaCluster.ts';
 import { APIS } from '../../../protocol/client/apis.ts';
 import { neverRaise } from '../../sim/earlierVersion.ts';
 import { SimBinaryClient } from '../../sim/simBinaryClient.ts';

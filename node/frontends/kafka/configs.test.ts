@@ -4,8 +4,8 @@ import { KAFKA_ERROR as K } from '../../../protocol/kafka/errors.ts';
 import { KAFKA_APIS } from '../../../protocol/kafka/messages/index.ts';
 import { APIS } from '../../../protocol/client/apis.ts';
 import { inVersion } from '../../../protocol/client/codec.ts';
-import { ConfiguredCluster, listed } from '../testing/configuredCluster.ts';
-import { SecuredNode } from '../testing/securedNode.ts';
+import { ConfiguredCluster, listed } from '../../testing/configuredCluster.ts';
+import { SecuredNode } from '../../testing/securedNode.ts';
 import { AUTO_CREATED_TOPICS_MAX } from './autoCreate.ts';
 
 const {

@@ -6,7 +6,7 @@ import { KAFKA_APIS } from '../../../protocol/kafka/messages/index.ts';
 import type { SentBy } from '../../../protocol/kafka/clientFrames.ts';
 import { onGroup, onTopic } from '../../security/guard.ts';
 
-import { SecuredNode } from '../testing/securedNode.ts';
+import { SecuredNode } from '../../testing/securedNode.ts';
 
 type Heartbeat = SentBy<typeof KAFKA_APIS.ConsumerGroupHeartbeat>;
 

@@ -5,8 +5,8 @@ import { KAFKA_APIS } from '../../../protocol/kafka/messages/index.ts';
 import { keyedBatch } from '../../compaction/testing/keyedBatches.ts';
 import { CALM_NETWORK } from '../../sim/simNetwork.ts';
 import { unsealedSegment } from '../../state/queries.ts';
-import { ConfiguredCluster } from '../testing/configuredCluster.ts';
-import { KafkaTransactor } from '../testing/kafkaTransactor.ts';
+import { ConfiguredCluster } from '../../testing/configuredCluster.ts';
+import { KafkaTransactor } from '../../testing/kafkaTransactor.ts';
 
 const { FindCoordinator, OffsetCommit, OffsetFetch, Produce } = KAFKA_APIS;
 /** Far longer than a sync or a client's own round trip. */

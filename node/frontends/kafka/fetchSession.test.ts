@@ -12,10 +12,10 @@ import { clientAddressOf } from '../../sim/simClients.ts';
 import type { Machine } from '../../sim/simCluster.ts';
 import { SimKafkaClient } from '../../sim/simKafkaClient.ts';
 import { SimClock, SimProcess } from '../../sim/simProcess.ts';
-import { KafkaCluster, TOPIC } from '../testing/kafkaCluster.ts';
+import { KafkaCluster, TOPIC } from '../../testing/kafkaCluster.ts';
 import { RECHECK_MS } from './fetchSession.ts';
 import { REDIRECT_INTERVAL_MS } from './rackRedirects.ts';
-import { keepClients } from '../testing/keepClients.ts';
+import { keepClients } from '../../testing/keepClients.ts';
 
 const { CreatePartitions, DeleteTopics, Fetch } = KAFKA_APIS;
 const WAIT_MS = 400;

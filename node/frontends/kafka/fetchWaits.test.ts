@@ -7,8 +7,8 @@ import { splitBatches } from '../../../protocol/recordBatch.ts';
 import { clientAddressOf } from '../../sim/simClients.ts';
 import { SimKafkaClient } from '../../sim/simKafkaClient.ts';
 import { unsealedSegment } from '../../state/queries.ts';
-import { KafkaCluster, TOPIC } from '../testing/kafkaCluster.ts';
-import { produceOf } from '../testing/ordersRequests.ts';
+import { KafkaCluster, TOPIC } from '../../testing/kafkaCluster.ts';
+import { produceOf } from '../../testing/ordersRequests.ts';
 
 const { CreateTopics, Fetch, Produce } = KAFKA_APIS;
 const MAX_WAIT_MS = 400;

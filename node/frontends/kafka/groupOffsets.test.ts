@@ -5,7 +5,7 @@ import { inVersion } from '../../../protocol/client/codec.ts';
 import { KAFKA_ERROR as K } from '../../../protocol/kafka/errors.ts';
 import { KAFKA_APIS } from '../../../protocol/kafka/messages/index.ts';
 import { GroupStage } from '../../coordinators/groups/testing/groupStage.ts';
-import { keepClients } from '../testing/keepClients.ts';
+import { keepClients } from '../../testing/keepClients.ts';
 
 const { LeaveGroup, DeleteGroups, ListGroups, OffsetDelete, OffsetCommit, OffsetFetch } =
   KAFKA_APIS;

@@ -6,7 +6,7 @@ import { APIS } from '../../../protocol/client/apis.ts';
 import { KAFKA_ERROR as K } from '../../../protocol/kafka/errors.ts';
 import { KAFKA_APIS } from '../../../protocol/kafka/messages/index.ts';
 import { RecordBatchBuilder } from '../../../protocol/recordBatchBuilder.ts';
-import { ConfiguredCluster } from '../testing/configuredCluster.ts';
+import { ConfiguredCluster } from '../../testing/configuredCluster.ts';
 
 const { DeleteRecords, FindCoordinator, OffsetCommit, OffsetFetch, OffsetForLeaderEpoch, Produce } =
   KAFKA_APIS;

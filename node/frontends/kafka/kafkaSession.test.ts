@@ -3,8 +3,8 @@ import { expect, test } from '@jest/globals';
 import { KIB } from '../../../base/units.ts';
 import { KAFKA_APIS } from '../../../protocol/kafka/messages/index.ts';
 import { encodeRequest } from '../../../protocol/kafka/clientFrames.ts';
-import { fetchFrom, produceOf } from '../testing/ordersRequests.ts';
-import { SecuredNode } from '../testing/securedNode.ts';
+import { fetchFrom, produceOf } from '../../testing/ordersRequests.ts';
+import { SecuredNode } from '../../testing/securedNode.ts';
 
 const { Fetch, Metadata, Produce } = KAFKA_APIS;
 

@@ -5,7 +5,7 @@ import { KAFKA_ERROR as K } from '../../../protocol/kafka/errors.ts';
 import { KAFKA_APIS } from '../../../protocol/kafka/messages/index.ts';
 import { DEFAULT_DRIVER_SETTINGS } from '../../raft/driver/options.ts';
 import { encodeCommand } from '../../state/codec/commandCodec.ts';
-import { ConfiguredCluster } from '../testing/configuredCluster.ts';
+import { ConfiguredCluster } from '../../testing/configuredCluster.ts';
 
 test('a topic can have 1,024 partitions and grow, and the largest fits into one command', async () => {
   const world = new ConfiguredCluster(1);

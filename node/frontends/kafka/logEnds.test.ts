@@ -2,7 +2,7 @@
 import { beforeAll, describe, expect, test } from '@jest/globals';
 import { KAFKA_ERROR as K } from '../../../protocol/kafka/errors.ts';
 import { KAFKA_APIS } from '../../../protocol/kafka/messages/index.ts';
-import { KafkaCluster, TOPIC } from '../testing/kafkaCluster.ts';
+import { KafkaCluster, TOPIC } from '../../testing/kafkaCluster.ts';
 import { offset } from '../../../base/units.ts';
 import { APIS } from '../../../protocol/client/apis.ts';
 import { baseOffsetOf, splitBatches } from '../../../protocol/recordBatch.ts';
@@ -10,7 +10,7 @@ import { SimBinaryClient } from '../../sim/simBinaryClient.ts';
 import { clientAddressOf } from '../../sim/simClients.ts';
 import type { Machine } from '../../sim/simCluster.ts';
 import { OFFLINE_AFTER_MS } from '../../log/read/highWatermarks.ts';
-import { keepClients } from '../testing/keepClients.ts';
+import { keepClients } from '../../testing/keepClients.ts';
 
 const { Fetch, ListOffsets, OffsetForLeaderEpoch, DeleteRecords } = KAFKA_APIS;
 let stage: KafkaCluster;

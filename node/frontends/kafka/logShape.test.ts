@@ -9,8 +9,8 @@ import {
   walkBatches,
 } from '../../../protocol/recordBatch.ts';
 import { keyedBatch } from '../../compaction/testing/keyedBatches.ts';
-import { ConfiguredCluster } from '../testing/configuredCluster.ts';
-import { KafkaTransactor } from '../testing/kafkaTransactor.ts';
+import { ConfiguredCluster } from '../../testing/configuredCluster.ts';
+import { KafkaTransactor } from '../../testing/kafkaTransactor.ts';
 
 const world = new ConfiguredCluster(3);
 beforeAll(async () => {

@@ -12,7 +12,7 @@ import { KAFKA_APIS } from '../../../protocol/kafka/messages/index.ts';
 import { KafkaWriter } from '../../../protocol/kafka/wire.ts';
 import { groupTypeOf } from '../../coordinators/groups/groupType.ts';
 import type { SimKafkaClient } from '../../sim/simKafkaClient.ts';
-import { ConfiguredCluster } from '../testing/configuredCluster.ts';
+import { ConfiguredCluster } from '../../testing/configuredCluster.ts';
 
 const { ConsumerGroupHeartbeat, Heartbeat, JoinGroup, LeaveGroup, OffsetCommit, SyncGroup } =
   KAFKA_APIS;

@@ -4,7 +4,7 @@ import { encodeUtf8 } from '../../../base/binary/bytes.ts';
 import { KAFKA_ERROR } from '../../../protocol/kafka/errors.ts';
 import { KAFKA_APIS } from '../../../protocol/kafka/messages/index.ts';
 import { isSignedBy, provePassword, startScram } from '../../../protocol/scram.ts';
-import { ANN, MECHANISM, SecuredNode, math } from '../testing/securedNode.ts';
+import { ANN, MECHANISM, SecuredNode, math } from '../../testing/securedNode.ts';
 import type { SimKafkaClient } from '../../sim/simKafkaClient.ts';
 import { SeededRandom, randomBytes } from '../../../base/system/random.ts';
 import { encodeRequest, readResponse } from '../../../protocol/kafka/clientFrames.ts';

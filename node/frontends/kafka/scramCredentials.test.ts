@@ -5,7 +5,7 @@ import { KAFKA_ERROR as K } from '../../../protocol/kafka/errors.ts';
 import { KAFKA_APIS } from '../../../protocol/kafka/messages/index.ts';
 import type { SentBy } from '../../../protocol/kafka/clientFrames.ts';
 import { decodeSnapshot, encodeSnapshot } from '../../state/codec/snapshotCodec.ts';
-import { SecuredNode, math } from '../testing/securedNode.ts';
+import { SecuredNode, math } from '../../testing/securedNode.ts';
 
 const { AlterUserScramCredentials: Alter, DescribeUserScramCredentials: Describe } = KAFKA_APIS;
 const SALTED = { salt: encodeUtf8('salt'), iterations: 4097 };

@@ -3,8 +3,8 @@ import { expect, test } from '@jest/globals';
 import { KIB } from '../../../base/units.ts';
 import { KAFKA_ERROR as K } from '../../../protocol/kafka/errors.ts';
 import { REACHED_BOUNDS } from '../../../protocol/peer/nodeFacts.ts';
-import { ConfiguredCluster } from '../testing/configuredCluster.ts';
-import { KafkaTransactor } from '../testing/kafkaTransactor.ts';
+import { ConfiguredCluster } from '../../testing/configuredCluster.ts';
+import { KafkaTransactor } from '../../testing/kafkaTransactor.ts';
 
 const ID_COUNT_MAX = 20;
 const HOUR_MS = 3_600_000;

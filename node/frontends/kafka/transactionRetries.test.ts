@@ -3,8 +3,8 @@ import { expect, test } from '@jest/globals';
 import { KAFKA_ERROR as K } from '../../../protocol/kafka/errors.ts';
 import { KAFKA_APIS } from '../../../protocol/kafka/messages/index.ts';
 import { metadataLeader } from '../../sim/stage.ts';
-import { ConfiguredCluster } from '../testing/configuredCluster.ts';
-import { KafkaTransactor } from '../testing/kafkaTransactor.ts';
+import { ConfiguredCluster } from '../../testing/configuredCluster.ts';
+import { KafkaTransactor } from '../../testing/kafkaTransactor.ts';
 
 const INIT = { transactionalId: 'id', transactionTimeoutMs: 60_000 };
 

@@ -6,9 +6,9 @@ import { withoutMarkers } from '../../../protocol/marker.ts';
 import { endOffsetOf } from '../../../protocol/recordBatch.ts';
 import { keyedBatch, recordsIn } from '../../compaction/testing/keyedBatches.ts';
 import { checkInvariants } from '../../state/invariants.ts';
-import { ConfiguredCluster } from '../testing/configuredCluster.ts';
-import type { Configs } from '../testing/configuredCluster.ts';
-import { KafkaTransactor } from '../testing/kafkaTransactor.ts';
+import { ConfiguredCluster } from '../../testing/configuredCluster.ts';
+import type { Configs } from '../../testing/configuredCluster.ts';
+import { KafkaTransactor } from '../../testing/kafkaTransactor.ts';
 
 const { DeleteTopics, DescribeTransactions, Fetch, ListOffsets, ListTransactions, OffsetFetch } =
   KAFKA_APIS;

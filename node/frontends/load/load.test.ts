@@ -5,8 +5,8 @@ import { KIB, MIB, offset } from '../../../base/units.ts';
 import { APIS } from '../../../protocol/client/apis.ts';
 import { encodeRequest } from '../../../protocol/kafka/clientFrames.ts';
 import { KAFKA_APIS } from '../../../protocol/kafka/messages/index.ts';
-import { fetchFrom, produceOf } from '../testing/ordersRequests.ts';
-import { SecuredNode } from '../testing/securedNode.ts';
+import { fetchFrom, produceOf } from '../../testing/ordersRequests.ts';
+import { SecuredNode } from '../../testing/securedNode.ts';
 
 const { Fetch, Metadata, Produce } = KAFKA_APIS;
 const limits = { maxNodeInFlightBytes: MIB, maxConnectionInFlightBytes: MIB };

@@ -6,7 +6,7 @@ import { KAFKA_APIS } from '../../../protocol/kafka/messages/index.ts';
 import { MESSAGE_KIND } from '../../../protocol/peer/envelope.ts';
 import { FLUSH_PARTITION } from '../../../protocol/peer/forwarding.ts';
 import { HEARTBEAT } from '../../../protocol/peer/requests.ts';
-import { ConfiguredCluster } from '../../frontends/testing/configuredCluster.ts';
+import { ConfiguredCluster } from '../../testing/configuredCluster.ts';
 import { keyedBatch } from '../../compaction/testing/keyedBatches.ts';
 import { unsealedSegment } from '../../state/queries.ts';
 import { FLUSH_WAIT_MS_MAX } from './flushRequests.ts';

@@ -2,7 +2,7 @@
 import { expect, test } from '@jest/globals';
 import { allFound, runTrials, type TrialBugs } from '../../../base/testing/plantedTrials.ts';
 import { STATE_TRIALS } from '../../replication/testing/producerTrials.ts';
-import { CLUSTER_TRIALS } from '../../frontends/testing/producerTrials.ts';
+import { CLUSTER_TRIALS } from '../../testing/producerTrials.ts';
 
 const PROCESS_MS_MAX = 180_000;
 const STATES = 'node/replication/producerStates.ts';
@@ -108,7 +108,7 @@ test(
   async () => {
     const modules = {
       STATE_TRIALS: 'node/replication/testing/producerTrials.ts',
-      CLUSTER_TRIALS: 'node/frontends/testing/producerTrials.ts',
+      CLUSTER_TRIALS: 'node/testing/producerTrials.ts',
     };
     expect(await runTrials(modules, BUGS)).toEqual(
       allFound({ ...STATE_TRIALS, ...CLUSTER_TRIALS }, BUGS),

@@ -13,7 +13,7 @@ import { RecordIterator } from '../../../protocol/recordIterator.ts';
 import { nativeEncoders } from '../../io/encoders.ts';
 import { clientAddressOf } from '../../sim/simClients.ts';
 import { SimKafkaClient } from '../../sim/simKafkaClient.ts';
-import { ConfiguredCluster } from '../../frontends/testing/configuredCluster.ts';
+import { ConfiguredCluster } from '../../testing/configuredCluster.ts';
 
 installZlib(zlib);
 installEncoders(nativeEncoders(SILENT));

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { SecuredNode } from '../../frontends/testing/securedNode.ts';
+import { SecuredNode } from '../../testing/securedNode.ts';
 
 /** In Kafka's order, for ann with the id app; and which of bob's app and ann's job share it. */
 const LEVELS = [

@@ -5,8 +5,8 @@ import type { UserLimits } from '../../../base/access/userLimits.ts';
 import { APIS } from '../../../protocol/client/apis.ts';
 import { KAFKA_APIS } from '../../../protocol/kafka/messages/index.ts';
 import type { SimKafkaClient } from '../../sim/simKafkaClient.ts';
-import { fetchFrom, produceOf } from '../../frontends/testing/ordersRequests.ts';
-import { SecuredNode } from '../../frontends/testing/securedNode.ts';
+import { fetchFrom, produceOf } from '../../testing/ordersRequests.ts';
+import { SecuredNode } from '../../testing/securedNode.ts';
 
 const { Fetch, Heartbeat, JoinGroup, Produce, SyncGroup } = KAFKA_APIS;
 const RATE = 64 * KIB;

@@ -3,8 +3,8 @@ import { MIB } from '../../../base/units.ts';
 import { eventLoopsSaturated } from '../../../protocol/admin/doctor/findings/eventLoop.ts';
 import { APIS } from '../../../protocol/client/apis.ts';
 import { KAFKA_APIS } from '../../../protocol/kafka/messages/index.ts';
-import { fetchFrom, produceOf } from '../../frontends/testing/ordersRequests.ts';
-import { SecuredNode } from '../../frontends/testing/securedNode.ts';
+import { fetchFrom, produceOf } from '../../testing/ordersRequests.ts';
+import { SecuredNode } from '../../testing/securedNode.ts';
 import { ClientUsage, USAGE_INTERVAL_MS } from './clientUsage.ts';
 
 test('the heaviest clients are listed, also those that have left, until they are idle', async () => {

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { ConfiguredCluster } from '../../frontends/testing/configuredCluster.ts';
+import { ConfiguredCluster } from '../../testing/configuredCluster.ts';
 import { unsealedSegment } from '../../state/queries.ts';
 import { SpreadChecker } from './spread.ts';
 

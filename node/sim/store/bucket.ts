@@ -1,6 +1,6 @@
 /** A simulated store under its checker. */
 import { messageOf } from '../../../base/errors.ts';
-import { StoreChecker } from '../../frontends/testing/tiering/storeChecker.ts';
+import { StoreChecker } from '../../testing/tiering/storeChecker.ts';
 import { Violation } from '../history.ts';
 import type { Property } from '../properties.ts';
 import type { SimCluster } from '../simCluster.ts';

@@ -2,7 +2,7 @@
  * The exception in C2: a store that has been full for a whole retention may lose the records that
  * were deleted at least that long ago.
  */
-import type { RecordsEnd } from '../../frontends/testing/tiering/storeChecker.ts';
+import type { RecordsEnd } from '../../testing/tiering/storeChecker.ts';
 import type { Metadata } from '../../state/types.ts';
 import type { SimCluster } from '../simCluster.ts';
 import { SIM_TIERING } from '../simStore.ts';

@@ -8,7 +8,7 @@ import { keyedBatch } from '../../../compaction/testing/keyedBatches.ts';
 import { SimKafkaClient } from '../../../sim/simKafkaClient.ts';
 import { announceListeners } from '../../../start/ownListeners.ts';
 import { unsealedSegment } from '../../../state/queries.ts';
-import { ConfiguredCluster } from '../../testing/configuredCluster.ts';
+import { ConfiguredCluster } from '../../../testing/configuredCluster.ts';
 import { ZONE_REDIRECT_INTERVAL_MS } from './fetchRedirects.ts';
 
 const { ApiVersions, Fetch, InitProducerId, Metadata, Produce } = KAFKA_APIS;

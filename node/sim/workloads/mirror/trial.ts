@@ -6,7 +6,7 @@ import { promoteTopics } from '../../../../client/mirror/promote.ts';
 import { MirrorWorker } from '../../../../client/mirror/worker/worker.ts';
 import type { WorkerOptions } from '../../../../client/mirror/worker/worker.ts';
 import { KAFKA_APIS } from '../../../../protocol/kafka/messages/index.ts';
-import { ConfiguredCluster } from '../../../frontends/testing/configuredCluster.ts';
+import { ConfiguredCluster } from '../../../testing/configuredCluster.ts';
 import type { ModelLog } from './modelLog.ts';
 import { ModelCluster } from './modelSource.ts';
 import { simSides } from './simSides.ts';

@@ -9,14 +9,14 @@ import { MirrorWorker } from '../../../../client/mirror/worker/worker.ts';
 import { plainRecords } from '../../../../client/testing/sourceBatches.ts';
 import { KAFKA_APIS } from '../../../../protocol/kafka/messages/index.ts';
 import { endOffsetOf } from '../../../../protocol/recordBatch.ts';
-import { ConfiguredCluster } from '../../../frontends/testing/configuredCluster.ts';
-import { KafkaTransactor } from '../../../frontends/testing/kafkaTransactor.ts';
+import { ConfiguredCluster } from '../../../testing/configuredCluster.ts';
+import { KafkaTransactor } from '../../../testing/kafkaTransactor.ts';
 import {
   COMPACTED,
   EVICTED,
   TieredCluster,
   tableOf,
-} from '../../../frontends/testing/tiering/tieredCluster.ts';
+} from '../../../testing/tiering/tieredCluster.ts';
 import { clientAddressOf } from '../../simClients.ts';
 import { ModelCluster } from './modelSource.ts';
 import { simSides } from './simSides.ts';

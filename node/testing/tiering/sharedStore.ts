@@ -1,5 +1,5 @@
 /** Clusters that use one object store: an original, copies of its disks, and restored ones. */
-import type { TieringSettings } from '../../../tiering/settings.ts';
+import type { TieringSettings } from '../../tiering/settings.ts';
 import { sourceOf } from './backupFixtures.ts';
 import { EVICTED, TieredCluster } from './tieredCluster.ts';
 

@@ -1,20 +1,20 @@
 /** What tiered storage promises, one situation at a time. */
 import assert from 'node:assert/strict';
-import { WalrusError, isWalrusError } from '../../../../base/errors.ts';
-import { effort } from '../../../../base/testing/effort.ts';
-import { GIB, KIB, MIB, offset } from '../../../../base/units.ts';
-import { APIS } from '../../../../protocol/client/apis.ts';
-import { KAFKA_APIS } from '../../../../protocol/kafka/messages/index.ts';
-import { recoverCluster } from '../../../rescue/recover.ts';
-import { recordsIn } from '../../../compaction/testing/keyedBatches.ts';
-import { OBJECT_SIZES } from '../../../tiering/settings.ts';
-import { batchSpots, rotBody } from '../../../sim/copyRot.ts';
-import type { SimClusterOptions } from '../../../sim/simCluster.ts';
-import { SimClock, SimProcess } from '../../../sim/simProcess.ts';
-import { CALM_STORE } from '../../../sim/simStore.ts';
-import { committedPosition, segmentAt } from '../../../state/queries.ts';
-import { isTieringCommand } from '../../../state/tiering/applyTiering.ts';
-import { remoteBytesOf, remoteOf, uploadedTo } from '../../../state/tiering/remoteLog.ts';
+import { WalrusError, isWalrusError } from '../../../base/errors.ts';
+import { effort } from '../../../base/testing/effort.ts';
+import { GIB, KIB, MIB, offset } from '../../../base/units.ts';
+import { APIS } from '../../../protocol/client/apis.ts';
+import { KAFKA_APIS } from '../../../protocol/kafka/messages/index.ts';
+import { recoverCluster } from '../../rescue/recover.ts';
+import { recordsIn } from '../../compaction/testing/keyedBatches.ts';
+import { OBJECT_SIZES } from '../../tiering/settings.ts';
+import { batchSpots, rotBody } from '../../sim/copyRot.ts';
+import type { SimClusterOptions } from '../../sim/simCluster.ts';
+import { SimClock, SimProcess } from '../../sim/simProcess.ts';
+import { CALM_STORE } from '../../sim/simStore.ts';
+import { committedPosition, segmentAt } from '../../state/queries.ts';
+import { isTieringCommand } from '../../state/tiering/applyTiering.ts';
+import { remoteBytesOf, remoteOf, uploadedTo } from '../../state/tiering/remoteLog.ts';
 import { KafkaTransactor } from '../kafkaTransactor.ts';
 import { COMPACTED, EVICTED, TieredCluster } from './tieredCluster.ts';
 

@@ -2,9 +2,9 @@
  * A transactional Kafka producer in a simulated cluster. It retries nothing, and returns error
  * codes.
  */
-import { assertDefined } from '../../../base/assert.ts';
-import { KAFKA_APIS } from '../../../protocol/kafka/messages/index.ts';
-import { keyedBatch } from '../../compaction/testing/keyedBatches.ts';
+import { assertDefined } from '../../base/assert.ts';
+import { KAFKA_APIS } from '../../protocol/kafka/messages/index.ts';
+import { keyedBatch } from '../compaction/testing/keyedBatches.ts';
 import type { ConfiguredCluster } from './configuredCluster.ts';
 
 const { AddOffsetsToTxn, AddPartitionsToTxn, EndTxn, InitProducerId, Produce, TxnOffsetCommit } =

@@ -97,7 +97,7 @@ export class TestedCluster {
   static async open(namespace: string, name: string, where?: LocalCluster): Promise<TestedCluster> {
     const kube = where ?? (await suiteCluster());
     if (!(kube instanceof LocalCluster))
-      throw new Error('E2E_KUBECONFIG: run without e2e/cases, which breaks nodes');
+      throw new Error('E2E_KUBECONFIG: run without e2e/kubernetes, which breaks nodes');
     const image = await loadSuiteImage(kube);
     const labels = { 'pod-security.kubernetes.io/enforce': 'restricted' };
     await kube.apply([

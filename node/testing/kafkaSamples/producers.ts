@@ -1,6 +1,6 @@
 /** A harmless sample of each Kafka request about producers. */
-import type { Access } from '../../../../base/access/access.ts';
-import { onCluster } from '../../../security/guard.ts';
+import type { Access } from '../../../base/access/access.ts';
+import { onCluster } from '../../security/guard.ts';
 import { onOrders, onReaders } from './sample.ts';
 import type { KafkaSamples } from './sample.ts';
 

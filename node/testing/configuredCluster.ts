@@ -1,9 +1,9 @@
 /** A simulated cluster, with shorthands for Kafka requests about topics and their configs. */
-import { assertDefined } from '../../../base/assert.ts';
-import { KAFKA_APIS } from '../../../protocol/kafka/messages/index.ts';
-import { splitBatches } from '../../../protocol/recordBatch.ts';
-import { clientAddressOf } from '../../sim/simClients.ts';
-import { SimKafkaClient } from '../../sim/simKafkaClient.ts';
+import { assertDefined } from '../../base/assert.ts';
+import { KAFKA_APIS } from '../../protocol/kafka/messages/index.ts';
+import { splitBatches } from '../../protocol/recordBatch.ts';
+import { clientAddressOf } from '../sim/simClients.ts';
+import { SimKafkaClient } from '../sim/simKafkaClient.ts';
 import { SecuredNode } from './securedNode.ts';
 
 const { CreateTopics, DescribeConfigs, Fetch, Produce } = KAFKA_APIS;

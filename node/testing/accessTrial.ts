@@ -2,14 +2,14 @@
  * Users ask a node for this and that in both protocols, on connections that last, while the ACLs
  * about them change. Each response is compared with what the ACLs say.
  */
-import type { Access, AccessRule } from '../../../base/access/access.ts';
-import { assert } from '../../../base/assert.ts';
-import { SeededRandom, pick } from '../../../base/system/random.ts';
-import { offset } from '../../../base/units.ts';
-import type { AnyRequest } from '../../../protocol/client/frames.ts';
-import type { SimBinaryClient } from '../../sim/simBinaryClient.ts';
-import type { SimTextClient } from '../../sim/simClients.ts';
-import { naiveAnswer } from '../../state/testing/naiveAnswer.ts';
+import type { Access, AccessRule } from '../../base/access/access.ts';
+import { assert } from '../../base/assert.ts';
+import { SeededRandom, pick } from '../../base/system/random.ts';
+import { offset } from '../../base/units.ts';
+import type { AnyRequest } from '../../protocol/client/frames.ts';
+import type { SimBinaryClient } from '../sim/simBinaryClient.ts';
+import type { SimTextClient } from '../sim/simClients.ts';
+import { naiveAnswer } from '../state/testing/naiveAnswer.ts';
 import { SecuredNode } from './securedNode.ts';
 
 const STEPS = 400;

@@ -1,6 +1,6 @@
 /** A Kafka request, and the permissions that it needs. */
-import type { Access } from '../../../../base/access/access.ts';
-import type { KafkaApiName } from '../../../../protocol/kafka/messages/index.ts';
+import type { Access } from '../../../base/access/access.ts';
+import type { KafkaApiName } from '../../../protocol/kafka/messages/index.ts';
 
 interface KafkaSample {
   readonly request: object;

@@ -1,39 +1,39 @@
 /** A node with users and ACLs, on virtual time, and clients for it. */
 import * as crypto from 'node:crypto';
-import type { Access, AccessRule, UserRecord } from '../../../base/access/access.ts';
-import { assert, assertDefined } from '../../../base/assert.ts';
-import { encodeUtf8 } from '../../../base/binary/bytes.ts';
-import { FEATURE_LEVEL_MAX } from '../../../base/cluster/features.ts';
-import { WalrusError, isWalrusError } from '../../../base/errors.ts';
-import type { LogFields } from '../../../base/system/log.ts';
-import { SeededRandom } from '../../../base/system/random.ts';
-import { APIS } from '../../../protocol/client/apis.ts';
-import type { AnyApi } from '../../../protocol/client/codec.ts';
-import type { AnyRequest } from '../../../protocol/client/frames.ts';
+import type { Access, AccessRule, UserRecord } from '../../base/access/access.ts';
+import { assert, assertDefined } from '../../base/assert.ts';
+import { encodeUtf8 } from '../../base/binary/bytes.ts';
+import { FEATURE_LEVEL_MAX } from '../../base/cluster/features.ts';
+import { WalrusError, isWalrusError } from '../../base/errors.ts';
+import type { LogFields } from '../../base/system/log.ts';
+import { SeededRandom } from '../../base/system/random.ts';
+import { APIS } from '../../protocol/client/apis.ts';
+import type { AnyApi } from '../../protocol/client/codec.ts';
+import type { AnyRequest } from '../../protocol/client/frames.ts';
 import {
   isSignedBy,
   makeVerifier,
   provePassword,
   scramMathOf,
   startScram,
-} from '../../../protocol/scram.ts';
-import type { ScramMechanism } from '../../../protocol/scram.ts';
-import { KAFKA_APIS } from '../../../protocol/kafka/messages/index.ts';
-import { Client } from '../../../client/client.ts';
-import type { ClientOptions } from '../../../client/clientOptions.ts';
-import type { SecurityOptions } from '../../security/security.ts';
-import type { TokenVerifier } from '../../security/tokenSession.ts';
-import { SimBinaryClient } from '../../sim/simBinaryClient.ts';
-import { SimClients, clientAddressOf } from '../../sim/simClients.ts';
-import { SimCluster } from '../../sim/simCluster.ts';
-import type { SimClusterOptions } from '../../sim/simCluster.ts';
-import { SimKafkaClient } from '../../sim/simKafkaClient.ts';
-import { SimClock, SimProcess } from '../../sim/simProcess.ts';
-import type { MutableMetadata } from '../../state/mutableMetadata.ts';
-import type { AccessOptions } from '../../security/authorizer.ts';
-import { AuditLog } from '../../security/auditLog.ts';
-import type { ServerLimits } from '../../server/serverContext.ts';
-import { AccessAdmin } from '../../services/admin/accessAdmin.ts';
+} from '../../protocol/scram.ts';
+import type { ScramMechanism } from '../../protocol/scram.ts';
+import { KAFKA_APIS } from '../../protocol/kafka/messages/index.ts';
+import { Client } from '../../client/client.ts';
+import type { ClientOptions } from '../../client/clientOptions.ts';
+import type { SecurityOptions } from '../security/security.ts';
+import type { TokenVerifier } from '../security/tokenSession.ts';
+import { SimBinaryClient } from '../sim/simBinaryClient.ts';
+import { SimClients, clientAddressOf } from '../sim/simClients.ts';
+import { SimCluster } from '../sim/simCluster.ts';
+import type { SimClusterOptions } from '../sim/simCluster.ts';
+import { SimKafkaClient } from '../sim/simKafkaClient.ts';
+import { SimClock, SimProcess } from '../sim/simProcess.ts';
+import type { MutableMetadata } from '../state/mutableMetadata.ts';
+import type { AccessOptions } from '../security/authorizer.ts';
+import { AuditLog } from '../security/auditLog.ts';
+import type { ServerLimits } from '../server/serverContext.ts';
+import { AccessAdmin } from '../services/admin/accessAdmin.ts';
 
 const REFUSALS = ['NOT_AUTHORIZED', 'AUTHENTICATION_FAILED', 'CONNECTION_FAILED'] as const;
 export const math = scramMathOf(crypto);

@@ -1,16 +1,16 @@
 /** The HTTP API of a simulated cluster. Every response is held to the OpenAPI document. */
 import { Ajv2020 } from 'ajv/dist/2020.js';
-import { assert } from '../../../base/assert.ts';
-import { concatBytes, decodeUtf8, encodeUtf8 } from '../../../base/binary/bytes.ts';
-import { SeededRandom } from '../../../base/system/random.ts';
-import type { Page } from '../../../protocol/http/records.ts';
-import type { ClientServer } from '../clientServer.ts';
-import type { Exchange, HttpApiOptions } from '../http/exchange.ts';
-import { HttpApi } from '../http/httpApi.ts';
-import { openApiOf } from '../http/openApi.ts';
-import { ROUTES } from '../http/routes.ts';
+import { assert } from '../../base/assert.ts';
+import { concatBytes, decodeUtf8, encodeUtf8 } from '../../base/binary/bytes.ts';
+import { SeededRandom } from '../../base/system/random.ts';
+import type { Page } from '../../protocol/http/records.ts';
+import type { ClientServer } from '../frontends/clientServer.ts';
+import type { Exchange, HttpApiOptions } from '../frontends/http/exchange.ts';
+import { HttpApi } from '../frontends/http/httpApi.ts';
+import { openApiOf } from '../frontends/http/openApi.ts';
+import { ROUTES } from '../frontends/http/routes.ts';
 import { SecuredNode } from './securedNode.ts';
-import { LeaderAdmin } from '../../admin/leaderAdmin.ts';
+import { LeaderAdmin } from '../admin/leaderAdmin.ts';
 
 type Responses = Record<string, { content?: Record<string, { schema: object }> }>;
 

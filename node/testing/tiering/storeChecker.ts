@@ -1,17 +1,17 @@
 /** Checks the objects of a simulated store against the metadata that names them. */
 import assert from 'node:assert/strict';
-import { bytesEqual } from '../../../../base/binary/bytes.ts';
-import { MANIFEST, tailKey } from '../../../backup/cutLayout.ts';
-import { neededSpans } from '../../../backup/tailReader.ts';
-import { decodeChecked, decodeIndex, partKey, stampOf } from '../../../tiering/layout.ts';
-import { allPartitions } from '../../../tiering/partitions.ts';
-import type { SimStore } from '../../../sim/simStore.ts';
-import { applyCommand } from '../../../state/apply.ts';
-import { decodeCommand } from '../../../state/codec/commandCodec.ts';
-import { decodeSnapshot } from '../../../state/codec/snapshotCodec.ts';
-import type { MutableMetadata } from '../../../state/mutableMetadata.ts';
-import { remoteOf } from '../../../state/tiering/remoteLog.ts';
-import type { Metadata } from '../../../state/types.ts';
+import { bytesEqual } from '../../../base/binary/bytes.ts';
+import { MANIFEST, tailKey } from '../../backup/cutLayout.ts';
+import { neededSpans } from '../../backup/tailReader.ts';
+import { decodeChecked, decodeIndex, partKey, stampOf } from '../../tiering/layout.ts';
+import { allPartitions } from '../../tiering/partitions.ts';
+import type { SimStore } from '../../sim/simStore.ts';
+import { applyCommand } from '../../state/apply.ts';
+import { decodeCommand } from '../../state/codec/commandCodec.ts';
+import { decodeSnapshot } from '../../state/codec/snapshotCodec.ts';
+import type { MutableMetadata } from '../../state/mutableMetadata.ts';
+import { remoteOf } from '../../state/tiering/remoteLog.ts';
+import type { Metadata } from '../../state/types.ts';
 
 /** Somebody else's, among the cluster's. */
 const FOREIGN = 'not-ours';

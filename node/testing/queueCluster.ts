@@ -1,13 +1,13 @@
 /** A simulated cluster for the tests of queues. */
-import { type Clock, sleep } from '../../../base/system/clock.ts';
-import type { GroupConfigName } from '../../../base/configs/groupConfigs.ts';
-import { SeededRandom, between } from '../../../base/system/random.ts';
-import { APIS } from '../../../protocol/client/apis.ts';
-import type { Api } from '../../../protocol/client/codec.ts';
-import { KAFKA_APIS } from '../../../protocol/kafka/messages/index.ts';
-import { SimBinaryClient } from '../../sim/simBinaryClient.ts';
-import { clientAddressOf } from '../../sim/simClients.ts';
-import { SimClock, SimProcess } from '../../sim/simProcess.ts';
+import { type Clock, sleep } from '../../base/system/clock.ts';
+import type { GroupConfigName } from '../../base/configs/groupConfigs.ts';
+import { SeededRandom, between } from '../../base/system/random.ts';
+import { APIS } from '../../protocol/client/apis.ts';
+import type { Api } from '../../protocol/client/codec.ts';
+import { KAFKA_APIS } from '../../protocol/kafka/messages/index.ts';
+import { SimBinaryClient } from '../sim/simBinaryClient.ts';
+import { clientAddressOf } from '../sim/simClients.ts';
+import { SimClock, SimProcess } from '../sim/simProcess.ts';
 import { ConfiguredCluster } from './configuredCluster.ts';
 
 const NODE_COUNT = 3;

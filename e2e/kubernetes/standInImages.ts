@@ -32,7 +32,7 @@ export async function standInArchives(): Promise<string[]> {
   const tools = installOne(path.join(cache, 'kafka'), 'java');
   const connect = installOne(path.join(cache, 'kafka'), 'frameworks');
   const prometheus = path.join(await prometheusDir(), 'prometheus');
-  const recipe = fs.readFileSync(path.join(ROOT, 'e2e/cases/standInImages.ts'));
+  const recipe = fs.readFileSync(path.join(ROOT, 'e2e/kubernetes/standInImages.ts'));
   const hash = createHash('sha256')
     .update(recipe)
     .update(tools + connect + prometheus);

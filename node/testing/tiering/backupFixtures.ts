@@ -1,7 +1,7 @@
 /** What the tests of backups share. */
-import type { RestoreSource } from '../../../restore/backupSource.ts';
-import { reportOn } from '../../../restore/restore.ts';
-import type { RestoreReport } from '../../../restore/restore.ts';
+import type { RestoreSource } from '../../restore/backupSource.ts';
+import { reportOn } from '../../restore/restore.ts';
+import type { RestoreReport } from '../../restore/restore.ts';
 import { KafkaTransactor } from '../kafkaTransactor.ts';
 import { TieredCluster } from './tieredCluster.ts';
 

@@ -1,12 +1,12 @@
 /** A simulated cluster that loses more disks than its topics can survive. */
-import { offset } from '../../../base/units.ts';
-import { APIS } from '../../../protocol/client/apis.ts';
-import type { Api } from '../../../protocol/client/codec.ts';
-import type { FetchResult } from '../../../protocol/client/fetch.ts';
-import type { LostRange } from '../../../protocol/client/lostRecords.ts';
-import type { Machine } from '../../sim/simCluster.ts';
-import { segmentContaining } from '../../state/queries.ts';
-import type { ReplicaPlace, SegmentRecord } from '../../state/types.ts';
+import { offset } from '../../base/units.ts';
+import { APIS } from '../../protocol/client/apis.ts';
+import type { Api } from '../../protocol/client/codec.ts';
+import type { FetchResult } from '../../protocol/client/fetch.ts';
+import type { LostRange } from '../../protocol/client/lostRecords.ts';
+import type { Machine } from '../sim/simCluster.ts';
+import { segmentContaining } from '../state/queries.ts';
+import type { ReplicaPlace, SegmentRecord } from '../state/types.ts';
 import { TieredCluster } from './tiering/tieredCluster.ts';
 
 const SETTLE_MS = 6000;

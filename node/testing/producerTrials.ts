@@ -1,20 +1,20 @@
 /** Producers of a simulated cluster, as trials that throw. They also run with planted bugs. */
 import { deepEqual, equal, ok } from 'node:assert/strict';
 import { queryObjects } from 'node:v8';
-import { assertDefined } from '../../../base/assert.ts';
-import { concatBytes } from '../../../base/binary/bytes.ts';
-import { KAFKA_PRODUCER_ID_MIN } from '../../../base/cluster/producerIds.ts';
-import { KAFKA_ERROR } from '../../../protocol/kafka/errors.ts';
-import { KAFKA_APIS } from '../../../protocol/kafka/messages/index.ts';
-import { RecordBatchBuilder } from '../../../protocol/recordBatchBuilder.ts';
-import { ProducerStates } from '../../replication/producerStates.ts';
-import { SimClients, clientAddressOf } from '../../sim/simClients.ts';
-import { SIM_COMPACTION, SimCluster } from '../../sim/simCluster.ts';
-import type { Machine } from '../../sim/simCluster.ts';
-import { SimKafkaClient } from '../../sim/simKafkaClient.ts';
-import { metadataOf } from '../../sim/stage.ts';
-import { reachLevel } from '../../sim/versionScenarios.ts';
-import { unsealedSegment } from '../../state/queries.ts';
+import { assertDefined } from '../../base/assert.ts';
+import { concatBytes } from '../../base/binary/bytes.ts';
+import { KAFKA_PRODUCER_ID_MIN } from '../../base/cluster/producerIds.ts';
+import { KAFKA_ERROR } from '../../protocol/kafka/errors.ts';
+import { KAFKA_APIS } from '../../protocol/kafka/messages/index.ts';
+import { RecordBatchBuilder } from '../../protocol/recordBatchBuilder.ts';
+import { ProducerStates } from '../replication/producerStates.ts';
+import { SimClients, clientAddressOf } from '../sim/simClients.ts';
+import { SIM_COMPACTION, SimCluster } from '../sim/simCluster.ts';
+import type { Machine } from '../sim/simCluster.ts';
+import { SimKafkaClient } from '../sim/simKafkaClient.ts';
+import { metadataOf } from '../sim/stage.ts';
+import { reachLevel } from '../sim/versionScenarios.ts';
+import { unsealedSegment } from '../state/queries.ts';
 
 const { CreateTopics, DeleteTopics, DescribeProducers, InitProducerId, Produce } = KAFKA_APIS;
 const TOPIC = 'events';

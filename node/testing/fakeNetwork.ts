@@ -2,14 +2,14 @@
  * A network in memory: bytes arrive at once in the clock's next turn; connections can be cut, hosts
  * frozen.
  */
-import type { Clock } from '../../../base/system/clock.ts';
-import { WalrusError } from '../../../base/errors.ts';
+import type { Clock } from '../../base/system/clock.ts';
+import { WalrusError } from '../../base/errors.ts';
 import type {
   ByteStream,
   Listener,
   Network,
   StreamHandlers,
-} from '../../../base/system/network.ts';
+} from '../../base/system/network.ts';
 
 type Accept = (stream: ByteStream) => StreamHandlers;
 

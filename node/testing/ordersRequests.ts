@@ -1,6 +1,6 @@
 /** Kafka requests for the topic of a SecuredNode. */
-import { MIB } from '../../../base/units.ts';
-import { RecordBatchBuilder } from '../../../protocol/recordBatchBuilder.ts';
+import { MIB } from '../../base/units.ts';
+import { RecordBatchBuilder } from '../../protocol/recordBatchBuilder.ts';
 
 /** A Produce request with one record of this size. */
 export function produceOf(sizeBytes: number) {

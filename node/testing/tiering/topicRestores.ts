@@ -4,8 +4,8 @@ import type {
   StartedTopicRestore,
   TopicRestoreRequest,
   TopicRestoreStatus,
-} from '../../../../protocol/admin/tiering.ts';
-import { LIST_TOPIC_RESTORES, RESTORE_TOPIC } from '../../../../protocol/peer/tiering.ts';
+} from '../../../protocol/admin/tiering.ts';
+import { LIST_TOPIC_RESTORES, RESTORE_TOPIC } from '../../../protocol/peer/tiering.ts';
 import type { TieredCluster } from './tieredCluster.ts';
 
 export async function endOf(world: TieredCluster): Promise<TopicRestoreStatus> {

@@ -2,12 +2,12 @@
  * The ACLs that each binary request and text command must require. Tests hold the services to this
  * table, and a new request without an entry does not compile.
  */
-import type { Access, Operation, Resource } from '../../../base/access/access.ts';
-import type { ApiName } from '../../../protocol/client/apis.ts';
-import type { AnyRequest } from '../../../protocol/client/frames.ts';
-import type { TextCommand } from '../../../protocol/text.ts';
-import type { Needs } from '../../security/authorizer.ts';
-import { onTopic } from '../../security/guard.ts';
+import type { Access, Operation, Resource } from '../../base/access/access.ts';
+import type { ApiName } from '../../protocol/client/apis.ts';
+import type { AnyRequest } from '../../protocol/client/frames.ts';
+import type { TextCommand } from '../../protocol/text.ts';
+import type { Needs } from '../security/authorizer.ts';
+import { onTopic } from '../security/guard.ts';
 
 type RequestOf<Name extends ApiName> = Extract<AnyRequest, { readonly name: Name }>['request'];
 

@@ -1,15 +1,15 @@
 /** A simulated cluster of five nodes with one partition, for tests through Kafka's protocol. */
-import { assert, assertDefined } from '../../../base/assert.ts';
-import type { AnyKafkaApi } from '../../../protocol/kafka/api.ts';
-import { KAFKA_APIS } from '../../../protocol/kafka/messages/index.ts';
-import type { AnswerOf, SentBy } from '../../../protocol/kafka/clientFrames.ts';
-import { RecordBatchBuilder } from '../../../protocol/recordBatchBuilder.ts';
-import { SimClients, clientAddressOf } from '../../sim/simClients.ts';
-import { SimCluster } from '../../sim/simCluster.ts';
-import type { Machine } from '../../sim/simCluster.ts';
-import { SimKafkaClient } from '../../sim/simKafkaClient.ts';
-import type { SegmentRecord } from '../../state/types.ts';
-import { SERVED } from '../kafka/handlers.ts';
+import { assert, assertDefined } from '../../base/assert.ts';
+import type { AnyKafkaApi } from '../../protocol/kafka/api.ts';
+import { KAFKA_APIS } from '../../protocol/kafka/messages/index.ts';
+import type { AnswerOf, SentBy } from '../../protocol/kafka/clientFrames.ts';
+import { RecordBatchBuilder } from '../../protocol/recordBatchBuilder.ts';
+import { SimClients, clientAddressOf } from '../sim/simClients.ts';
+import { SimCluster } from '../sim/simCluster.ts';
+import type { Machine } from '../sim/simCluster.ts';
+import { SimKafkaClient } from '../sim/simKafkaClient.ts';
+import type { SegmentRecord } from '../state/types.ts';
+import { SERVED } from '../frontends/kafka/handlers.ts';
 
 export const TOPIC = 'orders';
 const NODE_COUNT = 5;
