@@ -15,7 +15,7 @@ import { ROOT } from '../kube/root.ts';
 import { CHART, WALRUS } from './testedCluster.ts';
 import type { TestedCluster } from './testedCluster.ts';
 
-const KILLER = path.join(ROOT, 'e2e', 'cases', 'dieAfterWrite.ts');
+const KILLER = path.join(ROOT, 'e2e', 'kubernetes', 'dieAfterWrite.ts');
 
 export class MortalOperator {
   readonly #sea: TestedCluster;

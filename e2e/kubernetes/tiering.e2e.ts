@@ -219,7 +219,7 @@ test("a pod exchanges its ServiceAccount's token for keys", async () => {
     KEYS.accessKeyId,
     KEYS.secretAccessKey,
   ];
-  const program = fs.readFileSync(path.join(ROOT, 'e2e', 'cases', 'mockSts.mjs'), 'utf8');
+  const program = fs.readFileSync(path.join(ROOT, 'e2e', 'kubernetes', 'mockSts.mjs'), 'utf8');
   expect(JSON.parse(await lake.kubectl(['exec', '-i', 'lake-1', '--', ...sts], program))).toEqual({
     Action: 'AssumeRoleWithWebIdentity',
     RoleArn: workloadIdentity.roleArn,
