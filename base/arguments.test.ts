@@ -57,7 +57,7 @@ const sail = (options: unknown): string =>
   refusal(() => checkOptions(SHIP, options as ShipOptions));
 
 describe('checkOptions()', () => {
-  test('returns what was given, and takes undefined for absent', () => {
+  test('returns the given options, and treats undefined as absent', () => {
     const onSight = (): void => undefined;
     const given = { ports: ['Oslo'], masts: 3, speedKnots: 0.5, flag: 'red', onSight } as const;
     const absent: object = { name: undefined, isSunk: undefined, port: undefined };
@@ -89,7 +89,7 @@ describe('checkOptions()', () => {
     [{ ports: 'Oslo' }, `${ports}, not "Oslo": write ["Oslo"]`],
     [{ ports: ['Oslo', ''] }, `${ports}, each a string that is not empty, not ""`],
     [{ ports: new Array(1) }, `${ports}, each a string that is not empty, not undefined`],
-  ])('refuses %j', (options, message) => {
+  ])('rejects %j', (options, message) => {
     expect(sail(options)).toBe(message);
   });
 
@@ -106,25 +106,25 @@ describe('checkOptions()', () => {
     [{ flag: 'Red' }, '"flag" of sail() must be one of "red", "white", not "Red"'],
     [{ isSunk: 'no' }, '"isSunk" of sail() must be true or false, not "no"'],
     [{ onSight: {} }, '"onSight" of sail() must be a function, not an object'],
-  ])('refuses the value of %j', (option, message) => {
+  ])('rejects the value of %j', (option, message) => {
     expect(sail({ ports: ['Oslo'], ...option })).toBe(`Option ${message}`);
   });
 });
 
-test('checkArgument() names what was given, shortened', () => {
+test('checkArgument() quotes the invalid value, truncated', () => {
   const message = refusal(() => checkArgument('The port', 'x'.repeat(1000), wholeNumber(1)));
   expect(message).toBe(`The port must be a whole number of at least 1, not "${'x'.repeat(60)}..."`);
 });
 
 describe('toBytes()', () => {
-  test('makes UTF-8 of a string and leaves bytes as they are', () => {
+  test('encodes a string as UTF-8, and leaves bytes unchanged', () => {
     const bytes = Buffer.from('Gr\u00fc\u00dfe \u{1f9ad}');
     expect(Buffer.from(toBytes('It', bytes.toString()))).toEqual(bytes);
     expect(toBytes('It', '')).toHaveLength(0);
     expect(toBytes('It', bytes)).toBe(bytes);
   });
 
-  test('takes every other form of bytes', () => {
+  test('accepts every other form of bytes', () => {
     const { buffer } = new Uint8Array([1, 2, 3, 4]);
     expect([...toBytes('It', buffer)]).toEqual([1, 2, 3, 4]);
     expect([...toBytes('It', new DataView(buffer, 1, 2))]).toEqual([2, 3]);
@@ -138,13 +138,13 @@ describe('toBytes()', () => {
     [true, 'true: write String(value)'],
     [{ id: 1 }, 'an object: write JSON.stringify(value)'],
     [[1, 2, 3, 4], '[1, 2, 3, ...]: write JSON.stringify(value)'],
-  ])('refuses %j', (value, given) => {
+  ])('rejects %j', (value, given) => {
     expect(refusal(() => toBytes('The value', value))).toBe(
       `The value must be a string or bytes (Buffer, Uint8Array), not ${given}`,
     );
   });
 
-  test('refuses a string that no reader would get back', () => {
+  test('rejects a string with a lone surrogate', () => {
     expect(refusal(() => toBytes('The key', 'ab\ud83e'))).toBe(
       'The key has half a character (a lone surrogate): cut text between characters, or fix it with toWellFormed()',
     );

@@ -61,7 +61,7 @@ describe('FrameDecoder', () => {
     );
   });
 
-  test('keeps half frames byte by byte', () => {
+  test('reassembles frames that arrive byte by byte', () => {
     const bytes = frame(new Uint8Array([1, 2, 3]));
     const result = decode(
       [...bytes].slice(0, 6).map((b) => new Uint8Array([b])),
@@ -72,7 +72,7 @@ describe('FrameDecoder', () => {
     expect(result.frames).toEqual([new Uint8Array([1, 2, 3])]);
   });
 
-  test('hands large collected frames over permanently', () => {
+  test('transfers the ownership of large reassembled frames', () => {
     const a = new Uint8Array(200_000).fill(1);
     const b = new Uint8Array(150_000).fill(2);
     const small = new Uint8Array(50_000).fill(3);
@@ -87,7 +87,7 @@ describe('FrameDecoder', () => {
     expect(same(buffers, [a, b])).toBe(true);
   });
 
-  test('refuses an oversize frame, naming size and limit, and reads nothing after it', () => {
+  test('rejects an oversize frame, naming size and limit, and reads nothing after it', () => {
     const bytes = concatBytes([
       frame(new Uint8Array(10)),
       frame(new Uint8Array(11)),
@@ -109,7 +109,7 @@ describe('FrameDecoder', () => {
     });
   });
 
-  test('does not reserve what is only announced', () => {
+  test('allocates no memory for a length that is only declared', () => {
     const announced = new Uint8Array([0, 0, 0, 0x40, 1, 2, 3]); // 1 GiB
     const before = process.memoryUsage().arrayBuffers;
     const decoders = [];
@@ -134,7 +134,7 @@ describe('FrameDecoder', () => {
     expect(seen).toEqual([1, 2]);
   });
 
-  test('collects large frames in buffers of a pool, which are spoilt afterwards', () => {
+  test('reassembles large frames in pooled buffers, which are poisoned afterwards', () => {
     const pool = new BufferPool({ maxFreeBytes: 8 * 1024 * 1024, spoils: true });
     const seen: Uint8Array[] = [];
     const copies: Uint8Array[] = [];
@@ -161,7 +161,7 @@ describe('FrameDecoder', () => {
     expect(pool.freeBytes).toBeLessThan(3 * 1024 * 1024);
   });
 
-  test('takes a new limit after a handshake', () => {
+  test('accepts a new limit after a handshake', () => {
     const seen: number[] = [];
     const decoder = new FrameDecoder({
       maxFrameBytes: 4,

@@ -74,7 +74,7 @@ function refusalOf(bytes: Uint8Array): string {
 
 describe('checkProducedBatch()', () => {
   test.each(FOREIGN_BATCHES)(
-    'takes what %s has written, as it is, and it reads back',
+    'accepts what %s has written, as it is, and it reads back',
     (_, batch) => {
       const bytes = batch.slice();
       expect(validateBatch(bytes, 0, bytes.length)).toBe(null);
@@ -95,7 +95,7 @@ describe('checkProducedBatch()', () => {
     expect(refusalOf(bytes)).toContain(`has the offsetDelta 7 in record ${index}`);
   });
 
-  test('gives Buffers to who gives a Buffer', () => {
+  test('returns Buffers when given a Buffer', () => {
     for (const [, batch] of FOREIGN_BATCHES) {
       const records = new RecordIterator(Buffer.from(batch));
       records.next();
@@ -121,7 +121,7 @@ describe('checkProducedBatch()', () => {
     }
   });
 
-  test('takes records without times, and leaves the time of a log alone', () => {
+  test('accepts records without timestamps, and leaves LogAppendTime unchanged', () => {
     const untimed = patched(batchOf([0]), (b) => {
       writeInt64(b, BATCH_FIELD.BASE_TIMESTAMP, -1);
       writeInt64(b, BATCH_FIELD.MAX_TIMESTAMP, -1);
@@ -134,7 +134,7 @@ describe('checkProducedBatch()', () => {
     expect([maxTimestampOf(untimed), maxTimestampOf(ofLog)]).toEqual([-1, 4000]);
   });
 
-  test('takes a header key that is not UTF-8, as Kafka does; readers see U+FFFD in it', () => {
+  test('accepts a header key that is not UTF-8, as Kafka does; readers see U+FFFD in it', () => {
     const bytes = batchOf([1], 'abc');
     const at = Buffer.from(bytes).indexOf('abc');
     const latin = patched(bytes, (b) => void (b[at] = 0xe4));
@@ -157,7 +157,7 @@ describe('checkProducedBatch()', () => {
     [patched(far, (b) => writeInt64(b, BATCH_FIELD.BASE_TIMESTAMP, 2 ** 51)), /beyond 2\^52 ms$/],
     [withRecords(plain, 0x10, records), /^TRANSACTIONAL_ID_NOT_FOUND: .* transactional batch/],
     [withRecords(plain, 0x20, records), /^MALFORMED: .* control batch/],
-  ])('refuses what readers could not read, and names the fault: %#', (bytes, refusal) => {
+  ])('rejects what readers could not read, and names the fault: %#', (bytes, refusal) => {
     expect(validateBatch(bytes, 0, bytes.length)).toBe(null);
     expect(refusalOf(bytes)).toMatch(refusal);
   });

@@ -60,7 +60,7 @@ describe('ProducerPipeline', () => {
     expect(log).toEqual(['a@1:0', 'b@1:3', 'c@1:5']);
   });
 
-  test('after a failure waits for what is under way, then sends again in order', () => {
+  test('after a failure waits for requests in flight, then sends again in order', () => {
     const { pipeline, log, fail, acknowledge, settled } = setup();
     for (const batch of ['a', 'b', 'c']) pipeline.add(batch, 1);
     fail('a', 'NOT_LEADER');
@@ -76,7 +76,7 @@ describe('ProducerPipeline', () => {
     expect(pipeline.isIdle).toBe(true);
   });
 
-  test('a repeat is never behind more batches than the log remembers, whatever was settled behind it', () => {
+  test('never sends further past a retried batch than the log can deduplicate', () => {
     const { pipeline, log, fail, acknowledge } = setup();
     for (const batch of ['a', 'b', 'c', 'd', 'e', 'f', 'g']) pipeline.add(batch, 1);
     acknowledge('c');
@@ -88,7 +88,7 @@ describe('ProducerPipeline', () => {
     expect(log.slice(9)).toEqual(['f@1:5']);
   });
 
-  test('a lost answer is asked for again under the same sequence', () => {
+  test('retries with the same sequence after a lost response', () => {
     const { pipeline, log, fail, acknowledge } = setup();
     pipeline.add('a', 1);
     pipeline.add('b', 1);
@@ -98,7 +98,7 @@ describe('ProducerPipeline', () => {
     expect(log).toEqual(['a@1:0', 'b@1:1', 'pause', 'a@1:0']);
   });
 
-  test('a batch that fails permanently burns the producer id; the others continue under a new one', () => {
+  test('a batch that fails permanently retires the producer id; the others continue under a new one', () => {
     const { pipeline, log, fail, settled } = setup();
     pipeline.add('a', 1);
     pipeline.add('b', 1);
@@ -109,7 +109,7 @@ describe('ProducerPipeline', () => {
     expect(settled).toEqual(['a TOO_LARGE']);
   });
 
-  test('what may be stored under a lost producer id is not sent again', () => {
+  test('a batch that may be stored under a lost producer id is not resent', () => {
     const { pipeline, log, fail, settled } = setup();
     pipeline.add('a', 1);
     pipeline.add('b', 1);
@@ -123,7 +123,7 @@ describe('ProducerPipeline', () => {
     expect(log.at(-1)).toBe('b@2:0');
   });
 
-  test('what is given up after an unknown outcome says so once', () => {
+  test('a batch that is abandoned with an unknown outcome reports that once', () => {
     const messages: string[] = [];
     const pipeline = new ProducerPipeline<string, null>({
       windowMax: 1,
@@ -141,7 +141,7 @@ describe('ProducerPipeline', () => {
     expect(messages).toEqual(['The outcome is unknown: b:1 did not answer in time']);
   });
 
-  test('expired batches are given up; later answers to them are ignored', () => {
+  test('expired batches are given up; later responses to them are ignored', () => {
     const { pipeline, log, acknowledge, settled } = setup(1);
     for (const batch of ['a', 'b', 'c']) pipeline.add(batch, 1);
     pipeline.expire((batch) => batch === 'a' || batch === 'c');
@@ -152,7 +152,7 @@ describe('ProducerPipeline', () => {
     expect(log).toEqual(['a@1:0', 'pause', 'b@2:0']);
   });
 
-  test('a batch that expires while it rests is not left out of the sequence', () => {
+  test('a batch that expires during backoff leaves no sequence gap', () => {
     const { pipeline, log, fail } = setup();
     pipeline.add('a', 1);
     pipeline.add('b', 1);
@@ -193,7 +193,7 @@ describe('a wide window', () => {
     expect(log.at(-1)).toBe('i@1:8');
   });
 
-  test('they keep their producer id while the later ones have no answer', () => {
+  test('they keep their producer id while the later ones have no response', () => {
     const { pipeline, fail, settled, log } = inDoubt();
     for (const batch of 'abc') fail(batch, 'OUT_OF_ORDER_SEQUENCE');
     for (const batch of 'defgh') fail(batch, 'NOT_LEADER');
@@ -202,7 +202,7 @@ describe('a wide window', () => {
     expect(log.at(-8)).toBe('a@1:0');
   });
 
-  test('if two leaders have refused them for opposite reasons, the next round stores them', () => {
+  test('if two leaders have rejected them for opposite reasons, the next round stores them', () => {
     const { pipeline, fail, acknowledge, settled } = inDoubt();
     for (const batch of NAMES) fail(batch, 'OUT_OF_ORDER_SEQUENCE');
     pipeline.resume();
@@ -210,7 +210,7 @@ describe('a wide window', () => {
     expect(settled).toEqual(NAMES.map((batch) => `${batch} OK`));
   });
 
-  test('if the log refuses all twice, they have lost their place and their outcome is unknown', () => {
+  test('if the log rejects all of them twice, their outcome is unknown', () => {
     const { pipeline, fail, settled, log } = inDoubt();
     for (const batch of NAMES) fail(batch, 'OUT_OF_ORDER_SEQUENCE');
     pipeline.resume();
@@ -303,7 +303,7 @@ function runAgainstLog(seed: number): void {
   expect(order).toEqual([...order].sort((a, b) => a - b)); // in order
 }
 
-test('a pipeline neither loses, nor repeats, nor reorders over a bad network', () => {
+test('a pipeline neither loses, nor duplicates, nor reorders over a bad network', () => {
   fc.assert(
     fc.property(fc.nat(), (seed) => runAgainstLog(seed)),
     { numRuns: effort(150, 1500) },

@@ -5,7 +5,7 @@ import { baseSequenceOf, producerEpochOf, producerIdOf, validateBatch } from './
 import { RecordBatchBuilder } from './recordBatchBuilder.ts';
 
 test.each([3, COMBINED_BYTES_MIN - 20, COMBINED_BYTES_MIN, 500_001])(
-  'a batch with a value of %d bytes is sound after each stamp',
+  'a batch with a value of %d bytes is valid after each stamp',
   (length) => {
     const builder = new RecordBatchBuilder({ maxBytes: 1_000_000 });
     builder.appendValue(

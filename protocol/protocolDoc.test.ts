@@ -98,7 +98,7 @@ describe('docs/protocol.md', () => {
     }
   });
 
-  test('has every request with its fields: UPDATE_GOLDEN=1 writes them again', () => {
+  test('has every request with its fields: UPDATE_GOLDEN=1 regenerates them', () => {
     const table = requestTable(Object.values(APIS));
     const head = table.slice(0, table.indexOf('\n'));
     const from = doc.indexOf(head);
@@ -224,7 +224,7 @@ describe('the socket scripts of docs/protocol.md', () => {
     expect(await runAgainstServer(process.execPath, script)).toBe('OK\nOK\nOK hello\n');
   });
 
-  test('work in Python, where there is one', async () => {
+  test('work in Python, if it is installed', async () => {
     const script = join(directory, 'script.py');
     writeFileSync(script, codeBlock('python'));
     const printed = await runAgainstServer('python3', script);

@@ -108,7 +108,7 @@ describe('RecordBatchBuilder', () => {
     expect(toHex(build(goldenRecords, producer))).toBe(GOLDEN);
   });
 
-  test('makes sound batches that read back as what was appended', () => {
+  test('makes valid batches that read back as what was appended', () => {
     fc.assert(
       fc.property(newRecords, (records) => {
         const batch = build(records);
@@ -158,7 +158,7 @@ describe('RecordBatchBuilder', () => {
     expect(Buffer.compare(builder.finish(), expected)).toBe(0);
   });
 
-  test('says when it is full, never goes over its limit, and refuses what never fits', () => {
+  test('says when it is full, never goes over its limit, and rejects what never fits', () => {
     const builder = new RecordBatchBuilder({ maxBytes: 200 });
     const value = new Uint8Array(40);
     while (builder.appendValue(value, 1));
@@ -172,7 +172,7 @@ describe('RecordBatchBuilder', () => {
     );
   });
 
-  test('hands its bytes over: a later batch does not change an earlier one', () => {
+  test('transfers its buffer, so that a later batch does not change an earlier one', () => {
     const builder = new RecordBatchBuilder({ maxBytes: 4096, initialBytes: 256 });
     const batches = [];
     for (let i = 0; i < 40; i += 1) {
@@ -185,7 +185,7 @@ describe('RecordBatchBuilder', () => {
     }
   });
 
-  test('builds in a buffer that came back, and takes each back once', () => {
+  test('reuses a returned buffer, and accepts each only once', () => {
     const builder = new RecordBatchBuilder({
       maxBytes: 1000,
       initialBytes: 1000,
@@ -313,7 +313,7 @@ describe('validateBatch()', () => {
     }
   });
 
-  test('calls every cut INCOMPLETE, and looks no further than its limit', () => {
+  test('reports every truncation as INCOMPLETE, and never reads past its limit', () => {
     const bytes = concatBytes([fromHex(GOLDEN), fromHex(GOLDEN)]);
     for (let limit = 0; limit < bytes.length / 2; limit += 1) {
       expect([limit, validateBatch(bytes, 0, limit)?.kind]).toEqual([limit, 'INCOMPLETE']);
@@ -353,7 +353,7 @@ describe('validateBatch()', () => {
 });
 
 describe('RecordIterator', () => {
-  test('gives every record the time of the append where the log sets it', () => {
+  test("gives every record the batch's timestamp with LogAppendTime", () => {
     const bytes = patched((b) => writeInt16(b, BATCH_FIELD.ATTRIBUTES, 8));
     expect(readAll(bytes).map((record) => record.timestampMs)).toEqual(
       new Array(3).fill(1700000001500),
@@ -374,7 +374,7 @@ describe('RecordIterator', () => {
     }
   }
 
-  test('refuses damage in any record with a typed error, and never reads outside the batch', () => {
+  test('rejects damage in any record with a typed error, and never reads outside the batch', () => {
     let refused = 0;
     for (let at = BATCH_HEADER_BYTES; at < GOLDEN.length / 2; at += 1) {
       for (let value = 0; value < 256; value += 3) {
@@ -386,7 +386,7 @@ describe('RecordIterator', () => {
     expect(refused).toBeGreaterThan(1000);
   });
 
-  test('refuses a usual record that ends behind its batch', () => {
+  test('rejects a usual record that ends behind its batch', () => {
     const bytes = build([{ timestampMs: 1000, value: new Uint8Array(70) }]);
     writeInt32(bytes, BATCH_FIELD.BATCH_LENGTH, bytes.length - BATCH_FIELD.BATCH_LENGTH - 4 - 1);
     expect(() => new RecordIterator(bytes).next()).toThrow('it states 77 bytes and 76 are left');
@@ -469,7 +469,7 @@ describe('concatenations', () => {
     );
   });
 
-  test('with a rest are refused', () => {
+  test('with trailing bytes are rejected', () => {
     const bytes = concatBytes([fromHex(GOLDEN), fromHex(GOLDEN).subarray(0, 70)]);
     expect(walkBatches(bytes, () => undefined)?.kind).toBe('INCOMPLETE');
     expect(() => splitBatches(bytes)).toThrow('Cannot use a record batch: the batch states 124');

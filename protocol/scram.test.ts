@@ -88,7 +88,7 @@ describe.each(MECHANISMS)('%s', (mechanism) => {
     });
   });
 
-  test('a name that nobody has gets a challenge that looks like the others', () => {
+  test('an unknown user gets a challenge that looks like any other', () => {
     const secret = encodeUtf8('secret');
     const decoy = decoyVerifier(math, mechanism, secret, 'ann');
     expect(decoy).toEqual(decoyVerifier(math, mechanism, secret, 'ann'));
@@ -101,7 +101,7 @@ describe.each(MECHANISMS)('%s', (mechanism) => {
   });
 });
 
-test('accepts the nonce of librdkafka before 2.6.1, which begins twice', () => {
+test('accepts the nonce of librdkafka before 2.6.1, which repeats its prefix', () => {
   const mechanism = 'SCRAM-SHA-256';
   const { salt, iterations } = VERIFIER_SALT;
   const verifier = makeVerifier(math, mechanism, 'pencil', VERIFIER_SALT);
@@ -146,7 +146,7 @@ test.each([
   'n,,m=must,n=ann,r=x',
   'p=tls-unique,,n=ann,r=x',
   `n,,n=${'a'.repeat(5000)},r=x`,
-])('readScramStart() refuses "%s"', (message) => {
+])('readScramStart() rejects "%s"', (message) => {
   expect(() => readScramStart(encodeUtf8(message))).toThrow('Cannot authenticate with SCRAM');
 });
 
@@ -157,14 +157,14 @@ test.each([
   ['r=mineyours,s=MDEy,i=4095', 'that makes guessing cheap'],
   ['r=mineyours,s=MDEy,i=99999999', 'that takes minutes'],
   ['r=mineyours,s=MDE,i=4096', 'with half a salt'],
-])('provePassword() refuses "%s": a challenge %s', (message) => {
+])('provePassword() rejects "%s": a challenge %s', (message) => {
   const start = startScram('ann', 'mine');
   const answer = () =>
     provePassword(math, 'SCRAM-SHA-256', { start, password: 'x' }, encodeUtf8(message));
   expect(answer).toThrow(expect.objectContaining({ code: 'MALFORMED' }));
 });
 
-test('checkProof() refuses a proof for another challenge, channel or length', () => {
+test('checkProof() rejects a proof for another challenge, channel or length', () => {
   const mechanism = 'SCRAM-SHA-256';
   const verifier = makeVerifier(math, mechanism, 'pencil', VERIFIER_SALT);
   const start = startScram('ann', 'mine');

@@ -104,7 +104,7 @@ describe('parseTextCommand()', () => {
 });
 
 describe('text replies', () => {
-  test('are the words on the wire', () => {
+  test('match the wire format', () => {
     const wire = (reply: TextReply) => Buffer.from(encodeTextReply(reply)).toString('latin1');
     expect(wire({ type: 'OK' })).toBe('\x02\0\0\0OK');
     expect(wire({ type: 'EMPTY' })).toBe('\x05\0\0\0EMPTY');
@@ -133,8 +133,8 @@ describe('text replies', () => {
   });
 });
 
-describe('a text protocol that survives damage', () => {
-  test('takes it as a command, or INVALID with a message that fits a line', () => {
+describe('damaged text input', () => {
+  test('parses as a command, or as INVALID with a one-line message', () => {
     const inputs = ['PUT logs hello  ', 'REGISTER a', 'GET abc', 'STATE x', 'METRICS'].map(
       encodeUtf8,
     );
@@ -145,7 +145,7 @@ describe('a text protocol that survives damage', () => {
     });
   });
 
-  test('of a client is a reply', () => {
+  test('does not crash the reply parser', () => {
     const replies: TextReply[] = [
       { type: 'OK' },
       { type: 'EMPTY' },
@@ -172,21 +172,21 @@ describe('dialectOf()', () => {
     expect(dialectOf(encodeTextCommand({ type: 'GET', topic: 't' }))).toBe('TEXT');
   });
 
-  test('takes a command of 66326 bytes for text although its length looks like TLS', () => {
+  test('detects a command of 66326 bytes as text, although its length looks like TLS', () => {
     const payload = new Uint8Array(66326 - 6);
     const bytes = encodeTextCommand({ type: 'PUT', topic: 't', payload });
     expect([...bytes.subarray(0, 4)]).toEqual([0x16, 3, 1, 0]);
     expect(dialectOf(bytes)).toBe('TEXT');
   });
 
-  test('takes a command of 256 bytes for text although its length looks like Kafka', () => {
+  test('detects a command of 256 bytes as text, although its length looks like Kafka', () => {
     const bytes = encodeTextCommand({ type: 'PUT', topic: 't', payload: new Uint8Array(250) });
     expect([...bytes.subarray(0, 4)]).toEqual([0, 1, 0, 0]);
     expect(dialectOf(bytes)).toBe('TEXT');
     expect(hex('00000000')).toBe('TEXT'); // an empty command
   });
 
-  test('waits for what it needs', () => {
+  test('waits for enough bytes', () => {
     const short = [hex(''), hex('574c52'), hex('1603010200'), hex('00000010')];
     expect(short).toEqual([null, null, null, null]);
   });

@@ -44,7 +44,7 @@ describe('varints', () => {
     expect(Buffer.from(bytes.subarray(0, end)).toString('hex')).toBe(hex);
   });
 
-  test('refuse what is cut off or too long', () => {
+  test('reject what is cut off or too long', () => {
     for (const [hex, read] of [
       ['80', 'varint'],
       ['', 'varint'],
@@ -65,7 +65,7 @@ describe('varints', () => {
     }
   });
 
-  test('and what they announce stay within the limit, though there are bytes behind it', () => {
+  test('and their payloads stay within the limit, even if more bytes follow', () => {
     const cursor = new VarintCursor(new Uint8Array(20), 2, 10);
     expect([cursor.skip(8), cursor.at]).toEqual([2, 10]);
     expect(() => cursor.skip(1)).toThrow('1 bytes are announced and 0 left');

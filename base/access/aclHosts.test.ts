@@ -22,7 +22,7 @@ test.each([
   '10.0.0.0/',
   '[::1]',
   '::ffff:10.0.0.0/104',
-])('%j is no host', (host) => {
+])('%j is not a valid host', (host) => {
   expect(hostProblem(host)).toContain('is not an IP address');
 });
 

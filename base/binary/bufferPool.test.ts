@@ -3,7 +3,7 @@ import { BufferPool, SharedBytes } from './bufferPool.ts';
 import { KIB, MIB } from '../units.ts';
 
 describe('BufferPool', () => {
-  test('lends a buffer again, for anything that fits, and makes one while none is free', () => {
+  test('reuses a buffer for any size that fits, and allocates when none is free', () => {
     const pool = new BufferPool({ maxFreeBytes: MIB });
     const first = pool.take(100 * KIB);
     const second = pool.take(100 * KIB);
@@ -23,7 +23,7 @@ describe('BufferPool', () => {
     expect(pool.freeBytes).toBe(2 * (buffers[0]?.length ?? 0));
   });
 
-  test('lends the buffer of a fetch of 4 MiB again', () => {
+  test('reuses the buffer of a 4 MiB fetch', () => {
     const pool = new BufferPool({ maxFreeBytes: 8 * MIB });
     const buffer = pool.take(4 * MIB);
     pool.give(buffer);
@@ -38,14 +38,14 @@ describe('BufferPool', () => {
     expect(pool.takeBriefly(16 * KIB)).toBe(buffers[3]);
   });
 
-  test('a buffer that comes back twice is a bug', () => {
+  test('asserts that a buffer is not returned twice', () => {
     const pool = new BufferPool({ maxFreeBytes: MIB });
     const buffer = pool.take(64 * KIB);
     pool.give(buffer);
     expect(() => pool.give(buffer)).toThrow('A buffer is given back once');
   });
 
-  test('spoils what comes back, so that a view that was kept is found out', () => {
+  test('poisons returned buffers, to expose a use after release', () => {
     const pool = new BufferPool({ maxFreeBytes: MIB, spoils: true });
     const buffer = pool.take(64 * KIB);
     const view = buffer.subarray(0, 3);
@@ -56,7 +56,7 @@ describe('BufferPool', () => {
 });
 
 describe('SharedBytes', () => {
-  test('gives its buffer back with the last user', () => {
+  test('returns its buffer when the last user releases it', () => {
     const pool = new BufferPool({ maxFreeBytes: MIB, spoils: true });
     const source = new Uint8Array(100 * KIB).fill(1);
     const shared = new SharedBytes(pool, source);

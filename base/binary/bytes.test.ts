@@ -54,7 +54,7 @@ describe('ByteWriter and ByteReader', () => {
   });
 });
 
-test('fromHex() is the inverse of toHex() and refuses other text', () => {
+test('fromHex() is the inverse of toHex() and rejects other text', () => {
   fc.assert(fc.property(fc.uint8Array(), (bytes) => expect(fromHex(toHex(bytes))).toEqual(bytes)));
   expect(() => fromHex('0g')).toThrow('Cannot read hex');
 });

@@ -65,7 +65,7 @@ describe('crc32c() of long input', () => {
     );
   });
 
-  test('equals it for every length until the second piece is longer than the window', () => {
+  test('equals the native checksum for every length until the second piece is longer than the window', () => {
     const wrong: number[] = [];
     for (let length = FOLDED_BYTES_MIN - 1; length < FOLDED_BYTES_MIN + 11_000; length += 1) {
       const part = bytes.subarray(0, length);

@@ -50,7 +50,7 @@ describe('struct()', () => {
     expect(written(MESSAGE, value, 2)).toBe(fields.join(''));
   });
 
-  test('reads what it wrote; what may be left out is not there', () => {
+  test('round-trips, and omits absent optional fields', () => {
     const read = readBack(MESSAGE, value, 2);
     expect(read).toStrictEqual(value);
     expect('zone' in read).toBe(false);
@@ -61,7 +61,7 @@ describe('struct()', () => {
     expect(readBack(MESSAGE, value, 1).added).toBe(7);
   });
 
-  test('says its layout', () => {
+  test('describes its layout', () => {
     expect(MESSAGE.layout).toBe(
       '(text name, u8 state (1 OPEN, 3 SEALED), list places (u16 id, 2 bytes disk), ' +
         'optional u8 end, optional u8 zone, optional u8 lossy, u8 added (since version 2))',
@@ -69,7 +69,7 @@ describe('struct()', () => {
   });
 });
 
-test('values that cannot be are refused', () => {
+test('invalid values are rejected', () => {
   const state = choice({ OPEN: 1 }, 'a state');
   expect(() => state.read(new ByteReader(new Uint8Array([2]), 'test'))).toThrow('a state is 2');
   expect(() => written(hex(2), 'ABCD')).toThrow('it is not 2 bytes of hex');

@@ -28,7 +28,7 @@ describe('the addresses of a host', () => {
     return Object.assign(new Error(code), { code });
   }
 
-  test('are asked for with each connection, so that a host may move', () => {
+  test('are resolved for each connection, so that a host may move', () => {
     const before = connect();
     asked.shift()?.(null, [FIRST]);
     const after = connect(false);
@@ -37,7 +37,7 @@ describe('the addresses of a host', () => {
     expect([before, after]).toEqual([[[null, [FIRST]]], [[null, '10.0.0.2', 4]]]);
   });
 
-  test('are the last ones known while the system does not answer, and it is asked once', () => {
+  test('come from the cache while a lookup hangs, and no second lookup starts', () => {
     connect();
     asked.shift()?.(null, [FIRST]);
     const first = connect();
@@ -63,7 +63,7 @@ describe('the addresses of a host', () => {
     ['is a timeout', failure('EAI_AGAIN'), [], []],
     ['names others', null, [SECOND], ['sea-1 has a new address']],
     ['is that the name is gone', failure('ENOTFOUND'), [], ['ENOTFOUND']],
-  ])('are withdrawn only if wrong, when a late answer %s', (_what, error, addresses, told) => {
+  ])('are withdrawn only if wrong, when a late response %s', (_what, error, addresses, told) => {
     connect();
     asked.shift()?.(null, [FIRST]);
     const guessed = connect();
@@ -72,7 +72,7 @@ describe('the addresses of a host', () => {
     expect(guessed).toEqual([[null, [FIRST]], ...told]);
   });
 
-  test('are the last ones known when no DNS server can be asked', () => {
+  test('come from the cache when no DNS server is reachable', () => {
     const unknown = connect();
     asked.shift()?.(failure('EAI_AGAIN'), []);
     connect();

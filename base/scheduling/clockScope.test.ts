@@ -15,7 +15,7 @@ test('ClockScope passes timers on, and counts those that are pending', () => {
   expect([fired, scope.timerCount]).toEqual([['first'], 0]);
 });
 
-test('a ClockScope that has ended cancels its timers and sets none any more', () => {
+test('an ended ClockScope cancels its timers, and sets no new ones', () => {
   const clock = new ManualClock();
   const scope = new ClockScope(clock);
   const fired: string[] = [];

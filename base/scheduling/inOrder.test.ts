@@ -13,13 +13,13 @@ function worker() {
   return { seen, work };
 }
 
-test('results keep their order, with a bounded number under way', async () => {
+test('results keep their order, with bounded concurrency', async () => {
   const { seen, work } = worker();
   expect(await allInOrder([90, 50, 70, 30, 60], 3, work)).toEqual([90, 50, 70, 30, 60]);
   expect(seen).toEqual({ running: 0, most: 3 });
 });
 
-test('the first failure is thrown once nothing runs', async () => {
+test('the first failure is thrown once all running tasks have ended', async () => {
   const { seen, work } = worker();
   await expect(allInOrder([-30, -1, 200, 1], 3, work)).rejects.toThrow('failed after 30');
   expect(seen.running).toBe(0);

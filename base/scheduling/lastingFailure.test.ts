@@ -21,7 +21,7 @@ describe('lastingFailure()', () => {
     ['TOO_LARGE', 'DISK_FULL', 'TOO_LARGE', 'DISK_FULL'],
   ];
 
-  test.each(CHAINS)('tells %s of a chain', (told, ...chain) => {
+  test.each(CHAINS)('picks %s from a series of failures', (told, ...chain) => {
     const told1 = chain.map(failureOf).reduce<WalrusError | null>(lastingFailure, null);
     expect(told1?.code).toBe(told);
   });
@@ -33,7 +33,7 @@ describe('lastingFailure()', () => {
   });
 });
 
-describe('what is told when the time is over', () => {
+describe('the error at the deadline', () => {
   const told = ({ code, message, details }: WalrusError): unknown => [code, message, details];
 
   test('is TIMED_OUT with the cause where the outcome is unknown, however often it is passed on', () => {
@@ -54,7 +54,7 @@ describe('what is told when the time is over', () => {
     ]);
   });
 
-  test('is TIMED_OUT where nothing but the time was in the way', () => {
+  test('is TIMED_OUT if there was no other failure', () => {
     expect(nothingStored(failureOf('NOT_LEADER')).code).toBe('TIMED_OUT');
     expect(told(outcomeUnknown(failureOf('TIMED_OUT')))).toEqual([
       'TIMED_OUT',

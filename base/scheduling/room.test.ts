@@ -7,6 +7,6 @@ test.each([
   { sizeBytes: 1000, usedBytes: 0, takes: true },
   { sizeBytes: 1000, usedBytes: 50, takes: true },
   { sizeBytes: 1000, usedBytes: 51, takes: false },
-])('a queue of 100 bytes takes $sizeBytes beside $usedBytes: $takes', (each) => {
+])('a queue of 100 bytes with $usedBytes used accepts $sizeBytes: $takes', (each) => {
   expect(hasRoomFor(each.sizeBytes, each.usedBytes, 100)).toBe(each.takes);
 });

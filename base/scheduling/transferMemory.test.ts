@@ -47,7 +47,7 @@ test('slow clients leave memory for prompt ones, and both for spilled messages',
   expect(pool.usedBytes).toBeLessThanOrEqual(pool.capacityBytes + 3 * MIB);
 });
 
-test('a new client with a smaller message passes a crowd that waits', () => {
+test('a new client with a smaller message overtakes many waiting clients', () => {
   const { pool, fill } = setUp();
   fill(unproven);
   pool.wait(unproven(), MIB, () => undefined);
@@ -114,7 +114,7 @@ test('only stalled clients are obstacles, and only as many as a waiter needs', (
   expect(pool.findObstacles().map((client) => clients.indexOf(client))).toEqual([0, 1, 2]);
 });
 
-test('a slow reader gets less only in a crowd, and a prompt one gets more each time', () => {
+test('a slow reader gets less only under contention, and a prompt one gets more each time', () => {
   const { pool, fill } = setUp();
   pool.add(prompt(), MIB);
   expect(pool.shareBytes(slow())).toBe(6 * MIB);

@@ -26,7 +26,7 @@ const IS_THERE = 'export const KIB = 1024;';
 
 describe('plant', () => {
   test(
-    'changes what is loaded afterwards',
+    'patches modules that are loaded afterwards',
     async () => {
       const program = 'const check = plant([change]); console.log((await load()).KIB); check();';
       expect(await runPlanted(program, IS_THERE)).toBe('7\n');
@@ -41,7 +41,7 @@ describe('plant', () => {
     ],
     ['a file that is not loaded', 'plant([change])();'],
   ])(
-    'refuses %s',
+    'rejects %s',
     async (_what, program) => {
       expect(await runPlanted(program, IS_THERE)).toContain('Nothing is planted in base/units.ts');
     },
@@ -49,7 +49,7 @@ describe('plant', () => {
   );
 
   test(
-    'refuses a text that is not there',
+    'rejects a patch that does not match',
     async () => {
       const output = await runPlanted('plant([change]); await load();', 'no such text');
       expect(output).toContain('base/units.ts must have this once, has it 0 times');

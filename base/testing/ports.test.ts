@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import net from 'node:net';
 import { freeBasePort, freePorts } from './ports.ts';
 
-test('a block is not given out again, although nobody uses its ports yet', async () => {
+test('a block is not allocated twice, even while its ports are unused', async () => {
   const base = await freeBasePort();
   await expect(freeBasePort(() => base)).rejects.toThrow('found no block');
 });

@@ -21,7 +21,7 @@ describe('decodeText()', () => {
     expect(files.map((bytes) => decodeTextLeniently(bytes))).toEqual(files.map(() => TEXT));
   });
 
-  test('names the fix for a code page, instead of reading other letters', () => {
+  test('names the fix for a code page, instead of misreading it', () => {
     expect(() => decodeText(Buffer.from(TEXT, 'latin1'))).toThrow('save it in UTF-8');
   });
 
@@ -37,7 +37,7 @@ describe('decodeText()', () => {
 });
 
 describe('encodingOf()', () => {
-  test('takes no short or binary beginning for UTF-16', () => {
+  test('does not mistake short or binary input for UTF-16', () => {
     for (const bytes of [[], [1], [1, 0], [0, 0, 0, 0, 0, 0, 0, 0], [1, 0, 2, 0, 3, 0, 4, 0]]) {
       expect(encodingOf(Uint8Array.from(bytes)).name).toBe('UTF-8');
     }

@@ -30,7 +30,7 @@ test('linearRegex() agrees with RegExp', () => {
   );
 });
 
-test('linearRegex() takes escaped punctuation and bare braces, as RE2 does', () => {
+test('linearRegex() accepts escaped punctuation and bare braces, as RE2 does', () => {
   expect(linearRegex('a\\-[\\_\\]]{x}')('a-]{x}')).toBe(true);
 });
 

@@ -43,11 +43,11 @@ describe('momentMs()', () => {
     '2026-01-31-05:00',
     '31.01.2026',
     '',
-  ])('refuses "%s"', (text) => {
+  ])('rejects "%s"', (text) => {
     expect(momentMs(text)).toBeNull();
   });
 
-  test('takes exactly the days that there are', () => {
+  test('accepts only valid calendar dates', () => {
     const parts = [fc.nat(9999), fc.nat(14), fc.nat(32)] as const;
     fc.assert(
       fc.property(...parts, (year, month, day) => {
@@ -61,7 +61,7 @@ describe('momentMs()', () => {
     );
   });
 
-  test('gives a moment back however it is written', () => {
+  test('round-trips a time in any notation', () => {
     const hours = fc.integer({ min: -12, max: 14 });
     const range = { min: new Date(0), max: new Date('2100-01-01'), noInvalidDate: true };
     fc.assert(

@@ -692,7 +692,7 @@ describe.each(NAMES)('%s', (apiName) => {
 });
 
 describe('frames', () => {
-  test('are these bytes', () => {
+  test('match the golden bytes', () => {
     const request = encodeRequest(APIS.DeleteTopic, 0x01020304, { name: 'logs' });
     expect(toHex(concatBytes(request))).toBe(
       '10000000' + '0400' + '0000' + '04030201' + '04000000' + '6c6f6773',
@@ -761,7 +761,7 @@ describe('frames', () => {
     });
   });
 
-  test('of unknown keys and versions are refused, naming what is spoken', () => {
+  test('of unknown keys and versions are rejected, listing the supported ones', () => {
     const frame = content(encodeRequest(APIS.ListGroups, 1, {}));
     const header = decodeRequestHeader(frame);
     expect(() => decodeRequest(frame, { ...header, apiKey: 999 })).toThrow(
@@ -775,13 +775,13 @@ describe('frames', () => {
     );
   });
 
-  test('with bytes left over are refused', () => {
+  test('with bytes left over are rejected', () => {
     const frame = concatBytes([content(encodeRequest(APIS.ListGroups, 1, {})), encodeUtf8('x')]);
     expect(() => decodeRequest(frame, decodeRequestHeader(frame))).toThrow('1 bytes are left over');
   });
 });
 
-test('apis have unique keys, are found by them and are spoken of in the handshake', () => {
+test('APIs have unique keys, are found by key, and are advertised in the handshake', () => {
   const keys = NAMES.map((apiName) => APIS[apiName].apiKey);
   expect(new Set(keys).size).toBe(keys.length);
   expect(keys.map(apiNameOf)).toEqual(NAMES);
@@ -790,7 +790,7 @@ test('apis have unique keys, are found by them and are spoken of in the handshak
   expect(apiNameOf(0)).toBe(undefined);
 });
 
-test('names and ids that cannot be are refused', () => {
+test('invalid names and ids are rejected', () => {
   const request = (api: AnyApi, value: object) => {
     const frame = content(encodeRequest(api, 1, value));
     return () => decodeRequest(frame, decodeRequestHeader(frame));

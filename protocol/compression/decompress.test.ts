@@ -58,7 +58,7 @@ describe('decompress()', () => {
     expect(codeOf(() => decompress(codec, bomb, 1e6))).toBe('TOO_LARGE');
   });
 
-  test('takes no memory for a length that is only stated', () => {
+  test('allocates no memory for a length that is only declared', () => {
     const snappy = Uint8Array.of(0xff, 0xff, 0xff, 0xff, 0x0f, 0x00, 0x61); // 4 GiB, then one byte
     expect(() => decompress('snappy', snappy)).toThrow('its declared length');
   });

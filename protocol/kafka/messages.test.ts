@@ -48,7 +48,7 @@ test('tagged fields that are not known are skipped', () => {
   expect(reader.remaining).toBe(0);
 });
 
-test('a message that announces too many items is refused', () => {
+test('a message that announces too many items is rejected', () => {
   const { DeleteGroups } = KAFKA_APIS;
   const read = (count: number): unknown => {
     const writer = new KafkaWriter({ version: 2, isFlexible: true });
@@ -71,7 +71,7 @@ test('a string that no plain response could repeat is rejected', () => {
   expect(() => read(32_768)).toThrow('a string has over 32767 bytes');
 });
 
-test('frames have what both sides need', () => {
+test('request and response frames round-trip', () => {
   const { Metadata, ApiVersions } = KAFKA_APIS;
   for (const [api, version] of [
     [Metadata, 1],

@@ -29,7 +29,7 @@ const ack = {
   highWatermark: offset(3),
 };
 
-test('an Append and its answer round-trip, in the documented sizes', () => {
+test('an Append and its response round-trip, in the documented sizes', () => {
   const batches = new Uint8Array([1, 2, 3]);
   const append = encodeAppendHeader(header);
   expect(append.length).toBe(APPEND_HEADER_SIZE_BYTES);
@@ -52,7 +52,7 @@ test('decodeReplicationMessage() survives damage', () => {
   fuzz(1, [append, encodeOpen(open), encodeAppendAck(ack)], decodeReplicationMessage);
 });
 
-test('decodeReplicationMessage() refuses every truncation and unknown types as MALFORMED', () => {
+test('decodeReplicationMessage() rejects every truncation and unknown types as MALFORMED', () => {
   const valid = encodeAppendAck(ack);
   for (let length = 0; length < valid.length; length += 1) {
     expect(refusal(valid.subarray(0, length))).toBe(true);

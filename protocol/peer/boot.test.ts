@@ -51,7 +51,7 @@ function decodeRequest(message: Uint8Array): BootRequest {
 }
 
 describe('Boot', () => {
-  test('and its answer round-trip, in the documented sizes', () => {
+  test('and its response round-trip, in the documented sizes', () => {
     fc.assert(
       fc.property(requests, responses, (request, response) => {
         const message = concatBytes(encodeRpcRequest(BOOT, 7, request));
@@ -81,7 +81,7 @@ describe('Boot', () => {
     expect(() => decodeRpcResponse(BOOT, message)).toThrow(/named twice/);
   });
 
-  test('and its answer survive damage', () => {
+  test('and its response survive damage', () => {
     const samples = fc.sample(fc.tuple(requests, responses), { numRuns: 20 });
     const messages = samples.map(([one]) => concatBytes(encodeRpcRequest(BOOT, 7, one)));
     const answers = samples.map(([, one]) => concatBytes(encodeRpcResponse(BOOT, 7, one)));

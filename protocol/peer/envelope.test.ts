@@ -123,7 +123,7 @@ describe('the frame of a table of Appends', () => {
     expect(finderOf(large, large.length - 1)).toBe('CRC');
   });
 
-  test('is made of bytes that are no batches, too', () => {
+  test('also carries bytes that are not batches', () => {
     const rest = new Uint8Array(60_000).fill(9);
     for (const parts of [
       [header, rest],
@@ -137,14 +137,14 @@ describe('the frame of a table of Appends', () => {
 });
 
 describe('peer frames', () => {
-  test('are these bytes', () => {
+  test('match the golden bytes', () => {
     const parts = encodePeerFrame([encodeUtf8('1234'), encodeUtf8('56789')]);
     // E3069283 is the check value of CRC-32C over "123456789"
     expect(toHex(concatBytes(parts))).toBe('0d000000' + '839206e3' + '313233343536373839');
     expect(PEER_FRAME_HEADER_BYTES).toBe(8);
   });
 
-  test('travel through the frame decoder in any parts', () => {
+  test('pass through the frame decoder in any chunks', () => {
     const parts = fc.array(fc.uint8Array(), { maxLength: 4 });
     fc.assert(
       fc.property(fc.array(parts, { minLength: 1, maxLength: 4 }), (messages) => {
@@ -160,7 +160,7 @@ describe('peer frames', () => {
     );
   });
 
-  test('with any changed bit are refused', () => {
+  test('with any changed bit are rejected', () => {
     const frame = sent(encodeUtf8('some message'));
     for (let bit = 0; bit < 8 * frame.length; bit += 1) {
       const bytes = frame.slice();
@@ -172,7 +172,7 @@ describe('peer frames', () => {
 });
 
 describe('the hello', () => {
-  test('and its answers round-trip', () => {
+  test('and its responses round-trip', () => {
     expect(decodeHello(sent(encodeHello(hello)))).toEqual(hello);
     expect(decodeHello(sent(encodeHello({ ...hello, clusterId: '' }))).clusterId).toBe('');
     expect(decodeHelloAnswer(sent(encodeHelloAnswer(welcome)))).toEqual(welcome);
@@ -182,7 +182,7 @@ describe('the hello', () => {
     expect(sent(encodeHello(hello)).length).toBeLessThan(HELLO_FRAME_LIMIT_BYTES);
   });
 
-  test('of a stranger, of another version and of a damaged line are told apart', () => {
+  test('distinguishes another protocol, another version and corruption', () => {
     expect(codeOf(() => decodeHello(encodeUtf8('REGISTER logs')))).toBe('MALFORMED');
     expect(codeOf(() => decodeHello(new Uint8Array(0)))).toBe('MALFORMED');
     expect(codeOf(() => decodeHelloAnswer(encodeUtf8('ERR unknown command')))).toBe('MALFORMED');
@@ -193,7 +193,7 @@ describe('the hello', () => {
     expect(codeOf(() => decodeHello(bytes))).toBe('CONNECTION_FAILED');
   });
 
-  test('survives damage, with and without a right checksum', () => {
+  test('survives damage, with and without a valid checksum', () => {
     const hellos = [encodeHello(hello), encodeHelloAnswer(welcome)];
     const refusal = encodeHelloAnswer(
       new WalrusError('WRONG_CLUSTER', 'no', { details: { a: 1 } }),
@@ -249,7 +249,7 @@ describe('messages', () => {
     ]).toEqual([RPC_REQUEST_HEADER_BYTES, RPC_RESPONSE_HEADER_BYTES]);
   });
 
-  test('of another version are refused', () => {
+  test('of another version are rejected', () => {
     const message = concatBytes(encodeRpcRequest(APIS.ListGroups, 1, {}));
     const header = { ...decodeRpcRequestHeader(message), apiVersion: 4 };
     expect(codeOf(() => decodeRpcRequest(APIS.ListGroups, header, message))).toBe(

@@ -2,7 +2,7 @@ import { expect, test } from '@jest/globals';
 import { ByteReader, fromHex } from '../../base/binary/bytes.ts';
 import { idBytes, readId } from './idCache.ts';
 
-test('ids with the same first byte are never taken for each other', () => {
+test('ids with the same first byte are never mistaken for each other', () => {
   const ids = Array.from(
     { length: 31 },
     (_, at) => `a${'1'.padStart(at + 1, '0').padEnd(31, '0')}`,

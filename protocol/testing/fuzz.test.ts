@@ -6,7 +6,7 @@ import { fuzz, fuzzCount, mutate } from './fuzz.ts';
 const input = new Uint8Array([1, 2, 3, 4, 5, 6, 7, 8]);
 
 describe('fuzz()', () => {
-  test('counts what is accepted and what is refused with a typed error', () => {
+  test('counts what is accepted and what is rejected with a typed error', () => {
     const result = fuzz(1, [input], (bytes) => {
       if (bytes[0] !== 1) throw new WalrusError('MALFORMED', 'no');
     });
