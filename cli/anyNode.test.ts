@@ -35,14 +35,14 @@ async function ask(...refusals: readonly WalrusError[]): Promise<unknown[]> {
 }
 
 describe('askAnyNode()', () => {
-  test('asks those that are up, over an election, and reads a stale epoch again', async () => {
+  test('retries on live nodes through an election, and refreshes a stale epoch', async () => {
     expect(await ask()).toEqual(['a', 'yes']);
     expect(await ask(refused('NOT_LEADER', 'NoLeader'))).toEqual(['ac', 'yes']);
     expect(await ask(refused('NOT_LEADER'), refused('TIMED_OUT'))).toEqual(['aca', 'yes']);
     expect(await ask(refused('CONFLICT', 'StaleEpoch'))).toEqual(['ac', 'yes']);
   });
 
-  test('takes a refusal for an answer', async () => {
+  test('treats a rejection as final', async () => {
     const refusal = refused('CONFLICT', 'AnotherNodeIsDown');
     expect(await ask(refusal)).toEqual(['a', refusal]);
   });

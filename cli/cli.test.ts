@@ -61,14 +61,14 @@ function cut(input: string, chunkBytes: number, keepsDelimiter = false): string[
 }
 
 describe('the command line', () => {
-  test('docs/cli.md is made from the table', () => {
+  test('docs/cli.md is generated from the table', () => {
     const file = path.join(__dirname, '..', 'docs', 'cli.md');
     if (process.env['UPDATE_GOLDEN'] === '1') writeFileSync(file, cliDocument(commands));
     const plain = (text: string) => text.replaceAll(/[ -]+/g, ' ').trim();
     expect(plain(readFileSync(file, 'utf8'))).toBe(plain(cliDocument(commands)));
   });
 
-  test('no command gives a flag of every command another meaning', () => {
+  test('no command redefines a global flag', () => {
     const taken = commands.flatMap(({ name, flags }) =>
       Object.keys(flags)
         .filter((flag) => Object.hasOwn(GLOBAL_FLAGS, flag))
@@ -102,7 +102,7 @@ describe('the command line', () => {
     ]);
   });
 
-  test('takes short flags where no argument can begin with a dash', () => {
+  test('accepts short flags where no argument can begin with a dash', () => {
     const given = (...words: string[]) => {
       const { args, flags } = parse(...words);
       return [args, Object.fromEntries(flags)];
@@ -124,7 +124,7 @@ describe('the command line', () => {
     expect(given('topic', 'create', '-n')).toEqual([['-n'], {}]);
   });
 
-  test('takes --bootstrap-server for --addr', () => {
+  test('accepts --bootstrap-server as an alias of --addr', () => {
     expect(parse('topic', 'list', '--bootstrap-server=a:1').flags.get('addr')).toEqual(['a:1']);
   });
 
@@ -134,7 +134,7 @@ describe('the command line', () => {
     expect(help.match(/(?<=^ {2}).+?(?= {2})/gm)).toEqual(COMMANDS.map(({ name }) => name));
   });
 
-  test('takes choices in any case', () => {
+  test('accepts choices in any case', () => {
     expect(parse('consume', 't', '--format', 'JSON').flags.get('format')).toEqual(['json']);
   });
 
@@ -152,7 +152,7 @@ describe('the command line', () => {
     [['consume', 'a', '-follow'], 'Unknown flag -follow: did you mean --from or --follow or'],
     [['topic', 'create', 'a', '-p', '3'], 'Unknown flag -p: did you mean --partitions?'],
     [['topic', 'list', '-v'], 'Unknown flag -v: see walrus topic list --help'],
-  ])('refuses %j', (words, message) => {
+  ])('rejects %j', (words, message) => {
     expect(() => parse(...words)).toThrow(message);
   });
 
@@ -165,7 +165,7 @@ describe('the command line', () => {
     expect(() => unknownCommand(COMMANDS, words)).toThrow(message);
   });
 
-  test('withDateHint() says how a date is written that was taken for an offset', () => {
+  test('withDateHint() shows the date format when a date was parsed as an offset', () => {
     const beyond = new WalrusError('OFFSET_OUT_OF_RANGE', 'Cannot go there');
     expect(withDateHint(beyond, '20260131')).toMatchObject({
       code: 'OFFSET_OUT_OF_RANGE',
@@ -175,7 +175,7 @@ describe('the command line', () => {
     expect(withDateHint(beyond, '17')).toBe(beyond);
   });
 
-  test('takes an age for an argument', () => {
+  test('accepts an age as an argument', () => {
     expect(parse('group', 'set', 'g', 't/0', '-10m').args).toEqual(['g', 't/0', '-10m']);
   });
 
@@ -183,7 +183,7 @@ describe('the command line', () => {
     expect(splitWords(`put  t "a \\"b" 'c d'e ''`)).toEqual(['put', 't', 'a "b', 'c de', '']);
   });
 
-  test('knows positions, delimiters and addresses', () => {
+  test('parses start positions, delimiters and addresses', () => {
     expect(startPosition('-10m', 1_000_000)).toEqual({ type: 'time', timestampMs: 400_000 });
     expect(startPosition('17', 0)).toEqual({ type: 'offset', offset: 17 });
     expect(() => startPosition('soon', 0)).toThrow('is not a position');
@@ -195,13 +195,13 @@ describe('the command line', () => {
     expect(() => addressesOf(['http://a:1/'], undefined)).toThrow('is not an address: give a:1');
   });
 
-  test('refuses addresses that are none, instead of taking the usual one', () => {
+  test('rejects invalid addresses instead of using the default', () => {
     expect(() => parse('topic', 'list', '--addr', ',')).toThrow('--addr needs a value');
     expect(() => addressesOf(undefined, ',')).toThrow('"," contains no address');
     expect(addressesOf(undefined, '')).toEqual(DEFAULT_ADDRESSES);
   });
 
-  test('finds the other half of a replication, or names the pairs that there are', () => {
+  test('derives --replicas and --ack-quorum from each other, or lists the valid pairs', () => {
     const of = (...flags: string[]) => replicationOf(parse('topic', 'create', 't', ...flags));
     expect(of()).toBeNull();
     expect(of('--replicas', '1')).toEqual({ replicas: 1, ackQuorum: 1 });
@@ -264,7 +264,7 @@ describe('Output', () => {
     return text;
   }
 
-  test('cuts very long names where a person looks, and pads no other line for them', () => {
+  test('truncates very long names on a terminal, without padding other lines', () => {
     const name = 'x'.repeat(249);
     const show = (output: Output) =>
       output.table(
@@ -294,7 +294,7 @@ describe('Output', () => {
     expect(hintOf('topic delete-records')).toBe('walrus: It ends at 23 (OFFSET_OUT_OF_RANGE)\n');
   });
 
-  test('says why standard output takes no more', () => {
+  test('reports why writing to standard output failed', () => {
     const error = Object.assign(new Error('write ENOSPC'), { code: 'ENOSPC' });
     const text = said(false, (output) => output.error(outputFailure(error)));
     expect(text).toBe('walrus: Cannot write to standard output: no space is left there\n');
@@ -302,7 +302,7 @@ describe('Output', () => {
 });
 
 describe('walrus dev', () => {
-  test('refuses flags before it looks at the data', () => {
+  test('rejects flags before it looks at the data', () => {
     expect(() => checkPorts(0, undefined)).toThrow('--nodes must be 1 to 9, not 0');
     expect(() => checkPorts(3, 99_999)).toThrow('--base-port must be 1 to 65511, not 99999');
   });
@@ -367,7 +367,7 @@ describe('completeLine()', () => {
   });
 });
 
-test('untilAborted() leaves a stream that says nothing as soon as the signal comes', async () => {
+test('untilAborted() stops reading a silent stream as soon as the signal aborts', async () => {
   const abort = new AbortController();
   const stream = new PassThrough();
   stream.write('a');
@@ -426,7 +426,7 @@ describe('runPrompt()', () => {
 });
 
 describe('RecordCutter', () => {
-  test('cuts alike whatever the chunks are', () => {
+  test('splits records the same way for any chunk boundaries', () => {
     for (let size = 1; size <= 12; size += 1) {
       expect(cut('a\r\n\r\nb\rc\r\nend', size)).toEqual(['a', '', 'b\rc', 'end']);
       expect(cut('a\r\n', size)).toEqual(['a']);
@@ -435,7 +435,7 @@ describe('RecordCutter', () => {
     expect(cut('', 1)).toEqual([]);
   });
 
-  test('refuses a record that is too large, also before its end', () => {
+  test('rejects a record that is too large, also before its end', () => {
     expect(() => cut(`a\r\n${'x'.repeat(101)}`, 10)).toThrow(
       'Line 2 of a.txt is larger than the 100 bytes',
     );

@@ -19,7 +19,7 @@ describe('giveUpWhenStuck()', () => {
     return { abort, said, stop };
   }
 
-  test('says so and gives up within 10 s when nothing gets on', () => {
+  test('reports a lack of progress, and gives up within 10 s', () => {
     const { abort, said } = watch(0);
     abort.abort();
     jest.advanceTimersByTime(9000);
@@ -28,7 +28,7 @@ describe('giveUpWhenStuck()', () => {
     expect(said).toHaveLength(2);
   });
 
-  test('lets what gets on go on', () => {
+  test('does not interrupt work that makes progress', () => {
     const { abort, said, stop } = watch(60_000);
     abort.abort();
     jest.advanceTimersByTime(60_000);

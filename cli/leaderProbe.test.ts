@@ -46,7 +46,7 @@ test.each([
   expect(await probe(await listen(server))).toBe(type);
 });
 
-test('a port that hangs up, as one with TLS does, is not taken for a lost node', async () => {
+test('a port that hangs up, as one with TLS does, is not mistaken for a lost node', async () => {
   expect(await probe(await listen(net.createServer((socket) => socket.destroy())))).toBe('Unknown');
 });
 

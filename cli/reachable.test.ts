@@ -11,7 +11,7 @@ async function listen(): Promise<{ readonly server: net.Server; readonly address
   return { server, address: `127.0.0.1:${(server.address() as AddressInfo).port}` };
 }
 
-test('firstReachable() passes over nodes that are down', async () => {
+test('firstReachable() skips nodes that are down', async () => {
   const one = await listen();
   const two = await listen();
   const addresses = [one.address, two.address];

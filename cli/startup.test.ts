@@ -26,7 +26,7 @@ function filesLoadedBy(...args: string[]): string[] {
   return urls.map((url) => path.relative(ROOT, new URL(url).pathname));
 }
 
-test('the version and the list of commands need no command', () => {
+test('the version and the command list load no command module', () => {
   for (const flag of ['--version', '--help']) {
     const files = filesLoadedBy(flag);
     expect(files).toContain('cli/dispatch.ts');
@@ -35,7 +35,7 @@ test('the version and the list of commands need no command', () => {
   }
 });
 
-test('only what runs a node or the operator loads it, with the packages that it needs', () => {
+test('only the commands that run a node or the operator load its code and packages', () => {
   const commands = ['topic list', 'node', 'operator', 'dev', 'consume', 'cluster status', 'repl'];
   for (const command of commands) {
     const files = filesLoadedBy(...command.split(' '), '--help');

@@ -38,11 +38,11 @@ describe('a setting of a topic', () => {
     ['retention-bytes', '-1', 'must be a size such as 500MB or 1.5GiB, from 1B to 1024TiB, or unl'],
     ['segment-age', 'unlimited', 'must be a time such as 36h or 7d, from 1s to 3660d, not "unl'],
     ['max-record-bytes', '1GB', 'from 1B to 64MiB, not "1GB"'],
-  ])('--%s %s is refused', (flag, value, message) => {
+  ])('--%s %s is rejected', (flag, value, message) => {
     expect(() => given(flag, value)).toThrow(message);
   });
 
-  test('is shown as people write it, with its source', () => {
+  test('is shown in readable units, with its source', () => {
     const settings = {
       retentionMs: { value: 604_800_000, source: 'topic' },
       retentionBytes: { value: 'unlimited', source: 'built-in' },
@@ -62,7 +62,7 @@ describe('a setting of a topic', () => {
     expect(frameRemark({ maxRecordBytes })).toContain('records of up to 900 bytes');
   });
 
-  test('has its words and flags completed', async () => {
+  test('has shell completion for its values and flags', async () => {
     const source: CompletionSource = {
       commands: COMMANDS,
       topics: () => Promise.resolve(['orders']),

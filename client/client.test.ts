@@ -10,7 +10,7 @@ import { FakeCluster } from './testing/fakeCluster.ts';
 import { numbered } from './testing/records.ts';
 
 describe('connect()', () => {
-  test('takes addresses as people write them', () => {
+  test('accepts the usual address notations', () => {
     const addresses = ['a:1', ' b:2 ', '[::1]:3', '::1:4'];
     const { addresses: dialled } = settingsOf({ addresses });
     expect(dialled).toEqual(['a:1', 'b:2', '[::1]:3', '[::1]:4']);
@@ -30,19 +30,19 @@ describe('connect()', () => {
     [{ addresses: [] }, 'give the address of a node'],
     [{ adresses: ['host:1'] }, 'Unknown option "adresses" of connect(): did you mean "addresses"?'],
     [{ addresses: ['host:1'], requestTimeoutMs: '5' }, 'must be a number of at least 0, not "5"'],
-  ])('refuses %j', async (options, message) => {
+  ])('rejects %j', async (options, message) => {
     await expect(connect(options as ClientOptions)).rejects.toMatchObject({
       code: 'INVALID_CONFIG',
       message: expect.stringContaining(message),
     });
   });
 
-  test('connectText() refuses an address without a port', () => {
+  test('connectText() rejects an address without a port', () => {
     expect(() => connectText('host')).toThrow('not "host": write "host:9091"');
   });
 });
 
-describe('what a client is asked for', () => {
+describe('argument validation', () => {
   const calls: Record<string, [(client: Client) => Promise<unknown>, string]> = {
     'a producer by a name alone': [
       (client) => client.producer('t' as never),
@@ -100,7 +100,7 @@ describe('what a client is asked for', () => {
       'did you mean "timeoutMs"?',
     ],
   };
-  test.each(Object.entries(calls))('%s is refused', async (_, [call, message]) => {
+  test.each(Object.entries(calls))('%s is rejected', async (_, [call, message]) => {
     const cluster = new FakeCluster(1);
     await expect(call(cluster.client())).rejects.toMatchObject({
       code: 'INVALID_CONFIG',
@@ -124,7 +124,7 @@ describe('close()', () => {
     return { cluster, client };
   }
 
-  test('within a bound tells of all records that are not acknowledged, and stores the others', async () => {
+  test('with a timeout reports all unacknowledged records, and stores the others', async () => {
     const { cluster, client } = await busy();
     cluster.onRequest = ({ call }) =>
       call.name === 'Produce' && call.request.topic === 'bad' ? 'Silence' : undefined;
@@ -138,7 +138,7 @@ describe('close()', () => {
     expect(cluster.count('CommitPositions')).toBe(0);
   });
 
-  test('does not end the records of one producer when another one has failed', async () => {
+  test("does not abort one producer's records when another producer has failed", async () => {
     const { cluster, client } = await busy();
     const { clock } = cluster.world;
     const serve = cluster.serve.bind(cluster);
@@ -152,7 +152,7 @@ describe('close()', () => {
   });
 
   test.each(['SIGTERM', { partition: 0, offset: 7 }, new Error('of an event')])(
-    'ends as a callback, too, that is given %p',
+    'also works as a callback that is passed %p',
     async (given) => {
       const { cluster, client } = await busy();
       await cluster.until(client.close.bind(client)(given as never));
@@ -160,7 +160,7 @@ describe('close()', () => {
     },
   );
 
-  test('ends in time when no node answers any more', async () => {
+  test('ends in time when no node responds any more', async () => {
     const { cluster, client } = await busy();
     cluster.onRequest = () => 'Silence';
     await expect(
@@ -169,7 +169,7 @@ describe('close()', () => {
     await client.close(); // again, and nothing comes of it
   });
 
-  test('ends in time when only the group cannot be committed', async () => {
+  test('ends in time when only the offset commit fails', async () => {
     const { cluster, client } = await busy();
     cluster.onRequest = ({ call }) => (call.name === 'CommitPositions' ? 'Silence' : undefined);
     const closing = client.close({ timeoutMs: 1000 });

@@ -31,7 +31,7 @@ test('every flush that waits for a failed record rejects, and a later one does n
   await cluster.until(producer.flush());
 });
 
-test('a client commits nothing if a flush beside its close gets the failure', async () => {
+test('a client commits nothing if a flush concurrent with its close gets the failure', async () => {
   const { cluster, client, producer } = await rejecting('Produce');
   await producer.sendValue('a');
   expect(await cluster.until(statusesOf(producer.flush(), client.close()))).toEqual([

@@ -38,7 +38,7 @@ describe('a producer', () => {
     expect(producer.counts).toMatchObject({ acknowledgedRecords: 81, failedRecords: 0 });
   });
 
-  test('for one partition stays there', async () => {
+  test('that is pinned to a partition stays there', async () => {
     const fake = cluster();
     const producer = await fake.until(fake.client().producer({ topic: 't', partition: 0 }));
     await fake.until(sendNumbered(producer, 5));
@@ -73,7 +73,7 @@ describe('a consumer', () => {
     expect(fake.positions.get('t/1')?.offset).toBe(options.group === undefined ? undefined : 10);
   });
 
-  test('of a group continues where another one of it was', async () => {
+  test('of a group resumes where another member stopped', async () => {
     const fake = cluster();
     const consumer = await fake.until(fake.client().consumer({ topic: 't', group: 'g' }));
     fake.addPartitions('t', 1);
@@ -85,7 +85,7 @@ describe('a consumer', () => {
     expect(await fake.until(readValues(consumer, 3))).toEqual(numbered(10).slice(7));
   });
 
-  test('of named partitions, or until the end, keeps to what there was', async () => {
+  test('with explicit partitions or an end ignores new partitions', async () => {
     const fake = cluster();
     const named = await fake.until(fake.client().consumer({ topic: 't', partitions: [0] }));
     const ending = await fake.until(fake.client().consumer({ topic: 't', until: 'latest' }));

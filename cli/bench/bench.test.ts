@@ -105,7 +105,7 @@ test.each([
   ['latency --connections 1001', '--connections must be at most 1000'],
   ['latency orders --partitions 2', '--partitions is only for a temporary topic'],
   ['consume --connections 2', '--connections 2 needs as many partitions, but the topic has 1'],
-])('bench %s is refused', async (line, message) => {
+])('bench %s is rejected', async (line, message) => {
   expect(await walrus(`bench ${line}`)).toEqual({
     code: 2,
     out: '',

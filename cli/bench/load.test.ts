@@ -95,7 +95,7 @@ describe('Load, one record at a time', () => {
     expect([result.latencyMs!.max, result.uncorrectedLatencyMs!.max]).toEqual([502, 502]);
   });
 
-  test('without a schedule, it does so too', async () => {
+  test('without a schedule, a stall also shows in the corrected p99', async () => {
     const result = await measure({ stall: [500, 1000] });
     expect(result).toMatchObject({ records: 750, seconds: 2, isRateReached: null });
     expect(result.latencyMs!.p99).toBeGreaterThan(470);
@@ -108,7 +108,7 @@ describe('Load, one record at a time', () => {
     expect(result.uncorrectedLatencyMs).toEqual(result.latencyMs);
   });
 
-  test('does not bill the ticks of the timer to the cluster', async () => {
+  test('does not count timer granularity as cluster latency', async () => {
     const result = await measure({ rate: 730, answerMs: 0.2, durationMs: 200 });
     expect(result).toMatchObject({ records: 146, latencyMs: { p50: 0.2, max: 0.2 } });
   });
@@ -136,7 +136,7 @@ describe('Load, one record at a time', () => {
   });
 });
 
-describe('Load, without waiting for answers', () => {
+describe('Load, without waiting for responses', () => {
   test('shares an exact number of records among the connections', async () => {
     const result = await measure({ isOneByOne: false, connections: 3, recordsMax: 100 });
     expect(result).toMatchObject({ records: 100, latencyMs: null, timedRecords: 0 });

@@ -12,7 +12,7 @@ async function scriptFor(shell: string): Promise<string> {
   return text;
 }
 
-test('the script for bash asks walrus for the words that fit', async () => {
+test('the bash script gets its completions from walrus', async () => {
   // A walrus that answers with what it is asked, a word a line.
   const script = `
 fake() { [[ "$1 $2" == 'completion --line' ]] && printf '%s\\n' "<$3>" 'two words'; }

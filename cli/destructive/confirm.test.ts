@@ -11,7 +11,7 @@ test.each([
   { answer: '', signal: new AbortController().signal, continues: false },
   { answer: undefined, signal: AbortSignal.abort(), continues: false },
 ])(
-  'after a failed check and the answer $answer, continues: $continues',
+  'after a failed check and the reply $answer, continues: $continues',
   async ({ answer, signal, continues }) => {
     let text = '';
     const print = (more: string): void => void (text += more);

@@ -82,7 +82,7 @@ async function done(child: ChildProcess, what: string): Promise<void> {
 const testOnLinux = process.platform === 'linux' ? testInFull : test.skip;
 
 testOnLinux(
-  'what goes in through one node while another is killed comes out of a third, byte for byte',
+  'records written through one node while another is killed are read intact from a third',
   async () => {
     const base = await freeBasePort();
     const dataDir = await fs.mkdtemp(path.join(os.tmpdir(), 'walrus-dev-'));

@@ -175,7 +175,7 @@ describe('startCluster()', () => {
     expect(await leftovers()).toEqual([]);
   });
 
-  test('lets a process end that forgets its cluster', async () => {
+  test('lets a process exit without stopping its cluster', async () => {
     const script = `await (await import(${JSON.stringify(path.join(__dirname, 'index.ts'))})).startCluster()`;
     expect(await outcomeOf(node('--input-type=module', '-e', script))).toMatchObject({ code: 0 });
     await cleanedUp();

@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import { nodeState } from './nodeState.ts';
 
-test('nodeState() says in words what is wrong with a node, and nothing else of its log', () => {
+test("nodeState() describes a node's problem, and omits the rest of its log", () => {
   const line = (fields: object) => `${JSON.stringify({ time: '2026-12-20', ...fields })}\n`;
   const info = line({ level: 'info', message: 'Raft role', role: 'Learner', term: 2 });
   const reason = 'Cannot lock /d/lock: process 7 uses this data directory';

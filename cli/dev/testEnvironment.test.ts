@@ -11,7 +11,7 @@ test.each([
   expect(testEnvironmentOf({ NODE_OPTIONS: given })['NODE_OPTIONS']).toBe(kept);
 });
 
-test('settings and preloads are withheld, and the means to reach a store are not', () => {
+test('settings and preloads are withheld, but object store access is passed on', () => {
   const kept = { PATH: '/bin', AWS_REGION: 'eu-west-1', NODE_EXTRA_CA_CERTS: 'ca.pem' };
   const withheld = {
     WALRUS_OBJECT_STORE: '/store',

@@ -10,7 +10,7 @@ function remarks(first: Buffer, delimiter?: string, hasKeys = false): string {
 }
 
 describe('inputRemarks()', () => {
-  test('names UTF-16, with and without its mark, and what to do', () => {
+  test('detects UTF-16 with or without a BOM, and gives the remedy', () => {
     const text = Buffer.from('id;name', 'utf16le');
     expect(remarks(text)).toContain('a.csv is in UTF-16LE');
     expect(remarks(text)).toContain('iconv -f UTF-16LE -t UTF-8');
@@ -19,7 +19,7 @@ describe('inputRemarks()', () => {
     expect(remarks(text, '\n\0')).toBe('');
   });
 
-  test('names Windows line ends and a mark that stay in the records', () => {
+  test('warns that Windows line endings and a BOM stay in the records', () => {
     expect(remarks(Buffer.from('id;name\r'))).toContain("--delimiter '\\r\\n'");
     expect(remarks(Buffer.from('id;name\r'), '\n')).toBe('');
     expect(remarks(Buffer.from('10%\r20%\r'))).toBe('');
@@ -27,7 +27,7 @@ describe('inputRemarks()', () => {
     expect(remarks(Buffer.from('\uFEFFid'), undefined, true)).toBe('');
   });
 
-  test('has nothing to say of plain text and of bytes', () => {
+  test('has no warning for plain text or binary data', () => {
     for (const first of [Buffer.from('id;name'), Buffer.alloc(0), Buffer.from([0, 255, 1, 0])]) {
       expect(remarks(first)).toBe('');
     }

@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { inputRemarks } from './inputRemarks.ts';
 import { jsonRecord } from './jsonRecord.ts';
 
-test('jsonRecord() takes headers as an object', () => {
+test('jsonRecord() accepts headers as an object', () => {
   expect(jsonRecord(Buffer.from('{"value":"v","headers":{"a":"b"}}'))).toEqual({
     key: null,
     value: 'v',
@@ -22,7 +22,7 @@ test.each([
   expect(() => jsonRecord(line)).toThrow(advice);
 });
 
-test('jsonRecord() takes a record of the HTTP API, and the partition of a new one', () => {
+test('jsonRecord() accepts a record of the HTTP API, and the partition of a new one', () => {
   const headers = [{ key: 'a', value: 'b' }];
   const fresh = { partition: 2, timestampMs: 5, key: { base64: '/w==' }, value: null, headers };
   const parsed = { ...fresh, key: Buffer.of(255) };

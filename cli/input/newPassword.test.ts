@@ -10,7 +10,7 @@ async function typed(keys: string): Promise<{ password: string; said: string }> 
   return { password: await password, said };
 }
 
-test('typedPassword() shows nothing of what is typed, and takes corrections', async () => {
+test('typedPassword() does not echo, and allows corrections', async () => {
   expect(await typed('secrex\x7ft\rsecret\r')).toEqual({
     password: 'secret',
     said: 'New password for alice: \nRetype the password: \n',
@@ -22,6 +22,6 @@ test.each([
   ['\r', 'at least one character'],
   ['\x04', 'at least one character'],
   ['', 'at least one character'],
-])('typedPassword() refuses %j', async (keys, message) => {
+])('typedPassword() rejects %j', async (keys, message) => {
   await expect(typed(keys)).rejects.toThrow(message);
 });

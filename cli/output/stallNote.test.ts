@@ -34,7 +34,7 @@ test('noteStalls() names each cause once, when it becomes known', () => {
   ]);
 });
 
-test('noteReadStalls() names a lasting cause once, and no passing one', () => {
+test('noteReadStalls() reports a persistent cause once, and no transient one', () => {
   jest.useFakeTimers();
   const note = jest.fn();
   const cause = jest.fn<() => WalrusError | null>();

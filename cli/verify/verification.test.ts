@@ -88,7 +88,7 @@ async function verify(admin: Asked): Promise<{ verification: Verification; found
   return { verification, found };
 }
 
-test('every copy of every sealed segment is read to its end', async () => {
+test('every replica of every sealed segment is read to its end', async () => {
   const admin = cluster(() => undefined);
   const { verification, found } = await verify(admin);
   expect(admin.asked.sort()).toEqual(
@@ -105,7 +105,7 @@ test('every copy of every sealed segment is read to its end', async () => {
   expect([found, [...verification.unchecked]]).toEqual([[], []]);
 });
 
-test('a damaged copy is told, and the other copies are read all the same', async () => {
+test('a damaged replica is reported, and the others are still read', async () => {
   const damage = { state: 'DAMAGED', problem: 'a checksum is wrong' } as const;
   const admin = cluster(({ node, from }) => (node === 2 && from === 5 ? damage : undefined));
   const { verification, found } = await verify(admin);
@@ -114,13 +114,13 @@ test('a damaged copy is told, and the other copies are read all the same', async
   expect(verification.totals.copies).toBe(6);
 });
 
-test('a copy that is gone is counted apart', async () => {
+test('a missing replica is counted separately', async () => {
   const admin = cluster(({ segment: id }) => (id === 1 ? { state: 'GONE' } : undefined));
   const { verification, found } = await verify(admin);
   expect([verification.totals.copies, verification.goneCopies, found]).toEqual([3, 3, []]);
 });
 
-test('a node that does not answer is asked once, and one that is down never', async () => {
+test('an unresponsive node is queried once, and a dead one never', async () => {
   const failure = new WalrusError('TIMED_OUT', 'no answer');
   const admin = cluster(({ node }) => (node === 3 ? failure : undefined), 2);
   const { verification } = await verify(admin);

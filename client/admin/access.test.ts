@@ -11,7 +11,7 @@ const RULE: AclOptions = {
   operation: 'Read',
 };
 
-test('userToSend() makes verifiers that fit the password, each time others', () => {
+test('userToSend() creates new verifiers for the password each time', () => {
   const world = systemWorld();
   const { scram } = world;
   const user = userToSend(world, { name: 'alice', password: 'pässword ' });
@@ -32,11 +32,11 @@ test.each<[unknown, string]>([
   [{ name: 'alice' }, 'Option "password" of upsertUser() is missing'],
   [{ name: '*', password: 'x' }, '* stands for all users'],
   [{ name: 'alice', pasword: 'x' }, 'did you mean "password"?'],
-])('upsertUser() refuses %j', (user, message) => {
+])('upsertUser() rejects %j', (user, message) => {
   expect(() => userToSend(systemWorld(), user as NewUser)).toThrow(message);
 });
 
-test('aclsToSend() fills in what is usual', () => {
+test('aclsToSend() fills in defaults', () => {
   const cluster: AclOptions = { principal: '*', resource: 'cluster', operation: 'Describe' };
   const usual = { pattern: 'literal', effect: 'allow' };
   expect(aclsToSend({ add: [RULE, cluster] })).toEqual({
@@ -53,6 +53,6 @@ test.each<[object, string]>([
   [{ add: [{ ...RULE, operation: 'read' }] }, 'must be one of "All", "Read"'],
   [{ add: [{ ...RULE, name: undefined }] }, 'no topic has a name like ""'],
   [{ remove: [{ ...RULE, resource: 'cluster' }] }, 'the cluster has no name but *'],
-])('alterAcls() refuses %j', (changes, message) => {
+])('alterAcls() rejects %j', (changes, message) => {
   expect(() => aclsToSend(changes)).toThrow(message);
 });

@@ -57,7 +57,7 @@ describe('resetGroupOffsets()', () => {
     [{ topic: 'none', to: 'latest' }, 'TOPIC_NOT_FOUND', 'no topic none'],
     [{ partition: 1, to: 'latest' }, 'INVALID_CONFIG', 'Name the topic of partition 1'],
     [{ topic: 'one' }, 'INVALID_CONFIG', 'Option "to" of resetGroupOffsets() is missing'],
-  ] as const)('refuses %j and sets nothing', async (options, code, message) => {
+  ] as const)('rejects %j and sets nothing', async (options, code, message) => {
     const cluster = await filled();
     await expect(move(cluster, options as OffsetReset)).rejects.toMatchObject({
       code,
@@ -66,7 +66,7 @@ describe('resetGroupOffsets()', () => {
     expect(cluster.positions.size).toBe(0);
   });
 
-  test('sets the position whatever another consumer commits meanwhile', async () => {
+  test('sets the offset despite concurrent commits', async () => {
     const cluster = await filled();
     const consumer = await cluster.until(cluster.client().consumer({ topic: 'one', group: 'g' }));
     let isDisturbed = false;
@@ -83,7 +83,7 @@ describe('resetGroupOffsets()', () => {
   });
 });
 
-test('listGroupOffsets() gives the positions alone if the cluster knows no more', async () => {
+test('listGroupOffsets() returns only the offsets if the cluster reports nothing more', async () => {
   const cluster = new FakeCluster(1);
   cluster.addTopic('t');
   cluster.positions.set('t/0', { offset: offset(7), changedAt: 1 });

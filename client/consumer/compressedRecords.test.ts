@@ -49,7 +49,7 @@ test.each(FOREIGN_BATCHES)('a consumer reads what %s has written', async (_write
 });
 
 test.each(FOREIGN_BATCHES)(
-  'from a time no older record of %s is read',
+  'starting at a timestamp, no older record of %s is read',
   async (_writer, foreign) => {
     const cluster = clusterWith(foreign);
     const from = { type: 'time', timestampMs: 1_700_000_000_100 } as const;
@@ -62,7 +62,7 @@ test.each(FOREIGN_BATCHES)(
   },
 );
 
-test('a batch whose records cannot be decompressed keeps the group before it', async () => {
+test('a group does not advance past a batch that cannot be decompressed', async () => {
   const [, sound] = FOREIGN_BATCHES.find(([name]) => name.includes('lz4')) ?? [
     '',
     new Uint8Array(),

@@ -63,7 +63,7 @@ test('forEach gives the records and the error that toRecords gives', () => {
   fc.assert(property, { numRuns: 500 });
 });
 
-test("an error of the program in forEach is the program's own, and the batch stays readable", () => {
+test('an error thrown in forEach propagates unchanged, and the batch stays readable', () => {
   const records = Array.from({ length: 4 }, () => ({ timestampMs: 1, value: new Uint8Array(9) }));
   const { batch, unreadable } = batchOf(build(records), 0, 4);
   const own = new WalrusError('CORRUPT_BATCH', 'of another batch');
@@ -78,7 +78,7 @@ test("an error of the program in forEach is the program's own, and the batch sta
   expect(offsets).toEqual([0, 1, 2, 3]);
 });
 
-test('a program that moves on in forEach is not given that record again', () => {
+test('a record that the callback reads with next() is not visited again', () => {
   const records = Array.from({ length: 6 }, () => ({ timestampMs: 1, value: new Uint8Array(9) }));
   const offsets: number[] = [];
   batchOf(build(records), 0, 6).batch.forEach((record) => {

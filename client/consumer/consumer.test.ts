@@ -38,7 +38,7 @@ async function consumerOf(
   return await cluster.until(cluster.client().consumer({ topic: 't', ...small, ...options }));
 }
 
-describe('every record once, in order', () => {
+describe('reads every record once, in order', () => {
   test('from the beginning, past the present end', async () => {
     const cluster = await filled(30);
     const consumer = await consumerOf(cluster);
@@ -55,7 +55,7 @@ describe('every record once, in order', () => {
     expect(await cluster.until(readValues(consumer, 17))).toEqual(numbered(30).slice(13));
   });
 
-  test('a loop that is left within a batch continues with the rest of it', async () => {
+  test('after a break in the middle of a batch', async () => {
     const cluster = await filled(30);
     const consumer = await consumerOf(cluster);
     const values: string[] = [];
@@ -66,7 +66,7 @@ describe('every record once, in order', () => {
     expect(values).toEqual(numbered(30));
   });
 
-  test('until latest ends where the log ended, however it grows', async () => {
+  test("until: 'latest' stops at the initial log end, even if the log grows", async () => {
     const cluster = await filled(30);
     const consumer = await consumerOf(cluster, { until: 'latest', fetchBytes: 10_000 });
     await fill(cluster, 30, 60);
@@ -100,7 +100,7 @@ describe('every record once, in order', () => {
     },
   );
 
-  test('the death of the leader while nobody writes', async () => {
+  test('when the leader dies while the topic is idle', async () => {
     const cluster = await filled(9);
     const consumer = await consumerOf(cluster);
     await cluster.until(readValues(consumer, 9));
@@ -135,25 +135,22 @@ describe('every record once, in order', () => {
     expect(await cluster.until(more, 5000)).toEqual(['3', '4', '5']);
   });
 
-  test.each([1, 2, 3, 4])(
-    'a leader that answers nothing any more is left once another one leads, seed %d',
-    async (seed) => {
-      const cluster = await filled(30, seed);
-      let isCutOff = false;
-      cluster.onRequest = ({ node, call }) => {
-        isCutOff ||= call.name === 'Fetch' && (call.request.partitions[0]?.offset ?? 0) > 9;
-        return node.id === 1 && isCutOff ? 'Silence' : undefined;
-      };
-      const consumer = await consumerOf(cluster, { maxWaitMs: 5000 });
-      const all = readValues(consumer, 30);
-      await cluster.run(1700);
-      cluster.setLeader('t', 0, 1);
-      expect(await cluster.until(all, 4500)).toEqual(numbered(30));
-    },
-  );
+  test.each([1, 2, 3, 4])('when an unresponsive leader is replaced, seed %d', async (seed) => {
+    const cluster = await filled(30, seed);
+    let isCutOff = false;
+    cluster.onRequest = ({ node, call }) => {
+      isCutOff ||= call.name === 'Fetch' && (call.request.partitions[0]?.offset ?? 0) > 9;
+      return node.id === 1 && isCutOff ? 'Silence' : undefined;
+    };
+    const consumer = await consumerOf(cluster, { maxWaitMs: 5000 });
+    const all = readValues(consumer, 30);
+    await cluster.run(1700);
+    cluster.setLeader('t', 0, 1);
+    expect(await cluster.until(all, 4500)).toEqual(numbered(30));
+  });
 });
 
-describe('what an untyped program says', () => {
+describe('options from untyped callers', () => {
   test.each([
     [{ topci: 't' }, 'Unknown option "topci" of consumer(): did you mean "topic"?'],
     [{}, 'Option "topic" of consumer() is missing'],
@@ -165,7 +162,7 @@ describe('what an untyped program says', () => {
     [{ topic: 't', from: { type: 'timestamp' } }, '"offset", "time", not "timestamp"'],
     [{ topic: 't', from: { type: 'time', timestamp: 5 } }, 'timestampMs in option "from"'],
     [{ topic: 't', from: { type: 'offset', offset: '5' } }, 'of at least 0, not "5"'],
-  ])('%j is refused with the right spelling', async (options, message) => {
+  ])('%j is rejected with the right spelling', async (options, message) => {
     const client = (await filled(3)).client();
     await expect(client.consumer(options as ConsumerOptions)).rejects.toMatchObject({
       code: 'INVALID_CONFIG',
@@ -173,7 +170,7 @@ describe('what an untyped program says', () => {
     });
   });
 
-  test('words do for positions, and undefined for what is left out', async () => {
+  test('a string is accepted as the start position, and undefined as absent', async () => {
     const cluster = await filled(3);
     const from = 'latest';
     const consumer = await consumerOf(cluster, { from, group: undefined as never });
@@ -185,7 +182,7 @@ describe('what an untyped program says', () => {
     [{ partition: 0 }],
     [1],
     [{ partition: 0, offset: '1' }],
-  ])('commit(%j) is refused', async (positions) => {
+  ])('commit(%j) is rejected', async (positions) => {
     const consumer = await consumerOf(await filled(3), { group: 'g' });
     await expect(consumer.commit(positions as never)).rejects.toMatchObject({
       code: 'INVALID_CONFIG',
@@ -220,7 +217,7 @@ describe('records', () => {
   });
 });
 
-describe('from a time', () => {
+describe('starting at a timestamp', () => {
   const TIMES = [
     [10, 20, 30, 40],
     [35, 15, 45],
@@ -247,7 +244,7 @@ describe('from a time', () => {
     .filter((time) => !OLD.includes(time))
     .map(String);
 
-  test('no record is older, in whatever batch it is, also after a loop that was left', async () => {
+  test('no older record is returned from any batch, also after a break', async () => {
     const cluster = await timed();
     const consumer = await consumerOf(cluster, { from, until: 'latest' });
     const values: string[] = [];
@@ -259,7 +256,7 @@ describe('from a time', () => {
     expect(consumer.positions).toEqual([{ partition: 0, offset: 11 }]);
   });
 
-  test('batches say what is left of them, and those with nothing are passed over', async () => {
+  test('batches report their remaining records, and empty ones are skipped', async () => {
     const cluster = await timed();
     const consumer = await consumerOf(cluster, { from, until: 'latest' });
     const seen: unknown[] = [];
@@ -280,7 +277,7 @@ describe('from a time', () => {
     ]);
   });
 
-  test("a group's position wins", async () => {
+  test('a committed offset takes precedence', async () => {
     const cluster = await timed();
     const first = await consumerOf(cluster, { group: 'g' });
     await cluster.until(first.commit([{ partition: 0, offset: 5 }]));
@@ -301,7 +298,7 @@ describe('records that have been deleted', () => {
     return cluster;
   }
 
-  test('a group continues at the oldest record there is, and is told how many it missed', async () => {
+  test('a group resumes at the log start, and is told how many records it missed', async () => {
     const cluster = await overtaken();
     const seen: unknown[] = [];
     const onSkipped = (skipped: SkippedRecords): void => void seen.push(skipped);
@@ -310,7 +307,7 @@ describe('records that have been deleted', () => {
     expect(seen).toEqual([{ topic: 't', partition: 0, from: 10, to: 17, count: 7 }]);
   });
 
-  test('a group that wants to know of it before anything else gets an error, each time', async () => {
+  test('with failIfDeleted, a group gets an error each time, and does not advance', async () => {
     const cluster = await overtaken();
     for (let run = 0; run < 2; run += 1) {
       const consumer = await consumerOf(cluster, { group: 'g', failIfDeleted: true });
@@ -322,7 +319,7 @@ describe('records that have been deleted', () => {
     }
   });
 
-  test('what onSkipped throws comes out of the loop, and the group stays where it was', async () => {
+  test('an error from onSkipped ends the loop, and the group does not advance', async () => {
     const cluster = await overtaken();
     const onSkipped = (): Promise<void> => Promise.reject(new Error('Not without me'));
     const consumer = await consumerOf(cluster, { group: 'g', onSkipped });
@@ -331,7 +328,7 @@ describe('records that have been deleted', () => {
     expect(cluster.positions.get('t/0')?.offset).toBe(10);
   });
 
-  test('a group whose last records are gone ends behind them', async () => {
+  test('a group whose last records are deleted commits the offset after them', async () => {
     const cluster = await overtaken();
     cluster.log('t').trim(30);
     const consumer = await consumerOf(cluster, { group: 'g', until: 'latest' });
@@ -340,7 +337,7 @@ describe('records that have been deleted', () => {
     expect(cluster.positions.get('t/0')?.offset).toBe(30);
   });
 
-  test('a running reader gets what it has fetched, then word of the gap, then the rest', async () => {
+  test('a running consumer gets its prefetched records, then the gap notice, then the rest', async () => {
     const cluster = await filled(300);
     const log: unknown[] = [];
     const consumer = await consumerOf(cluster, {
@@ -364,7 +361,7 @@ describe('records that have been deleted', () => {
     ]);
   });
 
-  test('an offset that the program names is an error when it is gone', async () => {
+  test('an explicit start offset that was deleted is an error', async () => {
     const cluster = await filled(30);
     cluster.log('t').trim(15);
     const consumer = await consumerOf(cluster, { from: { type: 'offset', offset: 3 } });
@@ -374,7 +371,7 @@ describe('records that have been deleted', () => {
   });
 });
 
-describe('what cannot be read', () => {
+describe('unreadable records', () => {
   test('an offset beyond the end is an error, not an empty result', async () => {
     const cluster = await filled(3);
     const from = { type: 'offset', offset: 4 } as const;
@@ -415,7 +412,7 @@ describe('what cannot be read', () => {
     ['by batch', false, 3],
     ['by batch', true, 3],
   ] as const)(
-    'a group stays before a batch that it cannot read, %s, with a right checksum: %j',
+    'a group does not advance past an unreadable batch, %s, with a valid checksum: %j',
     async (way, fixesCrc, position) => {
       const cluster = await filled(9);
       spoil(cluster, 1, fixesCrc);
@@ -452,7 +449,7 @@ describe('what cannot be read', () => {
         bytes[BATCH_FIELD.ATTRIBUTES + 1] = BATCH_ATTRIBUTE.CONTROL;
       },
     ],
-  ])('a slow program gets nothing that was fetched behind damage to %s', async (_, damage) => {
+  ])('a slow consumer gets no records prefetched after damage to %s', async (_, damage) => {
     const cluster = await filled(30);
     damage(cluster);
     const consumer = await consumerOf(cluster);
@@ -480,7 +477,7 @@ describe('what cannot be read', () => {
     });
   });
 
-  test('a program may change the records that it has got', async () => {
+  test('an application may modify the records that it receives', async () => {
     const cluster = await filled(3);
     const consumer = await consumerOf(cluster);
     const first = await cluster.until(
@@ -494,7 +491,7 @@ describe('what cannot be read', () => {
   });
 });
 
-describe('when nobody can say where the log ends', () => {
+describe('when the log end is unavailable', () => {
   const UNKNOWN = new WalrusError('METADATA_UNAVAILABLE', 'Scripted: no quorum');
   const noEnd: FakeCluster['onRequest'] = ({ call }) =>
     call.name === 'StableOffset' ? UNKNOWN : undefined;
@@ -510,7 +507,7 @@ describe('when nobody can say where the log ends', () => {
     return { values, error: null };
   }
 
-  test('what can be read is handed out, then the error says how far that was', async () => {
+  test('readable records are delivered, and then the error says how far it got', async () => {
     const cluster = await filled(30);
     cluster.onRequest = noEnd;
     const consumer = await consumerOf(cluster, { until: 'latest' });
@@ -530,7 +527,7 @@ describe('when nobody can say where the log ends', () => {
     expect(await cluster.until(readValues(consumer, 2), 100)).toEqual(['0', '1']);
   });
 
-  test('the end that is told late is the end', async () => {
+  test('reading completes if the end becomes available later', async () => {
     const cluster = await filled(30);
     cluster.onRequest = noEnd;
     const consumer = await consumerOf(cluster, { until: 'latest' });
@@ -559,7 +556,7 @@ describe('when nobody can say where the log ends', () => {
     expect(error).toMatchObject({ code: 'METADATA_UNAVAILABLE', details: { partition: 0 } });
   });
 
-  test('what cannot be read before a known end is an error in bounded time', async () => {
+  test('unreadable records before a known end fail in bounded time', async () => {
     const cluster = await filled(30);
     const consumer = await consumerOf(cluster, { until: 'latest', fetchBytes: 200 });
     const lost = new WalrusError('REPLICA_UNKNOWN', 'Scripted: no copy');
@@ -575,7 +572,7 @@ describe('when nobody can say where the log ends', () => {
 });
 
 describe('few requests, bounded memory', () => {
-  test('at the end of the log there is one long poll after the other', async () => {
+  test('at the log end, it sends one long poll at a time', async () => {
     const cluster = await filled(3);
     const consumer = await consumerOf(cluster);
     await cluster.until(readValues(consumer, 3));
@@ -633,7 +630,7 @@ describe('groups', () => {
     expect(cluster.positions.get('t/0')?.offset).toBe(0);
   });
 
-  test('the last commit of a group wins, whichever consumer it comes from; a repeat is no error', async () => {
+  test('the last commit of a group wins, from any consumer, and a retry succeeds', async () => {
     const cluster = await filled(30);
     const one = await consumerOf(cluster, { group: 'g' });
     const two = await consumerOf(cluster, { group: 'g' });
@@ -652,7 +649,7 @@ describe('groups', () => {
     expect(cluster.positions.get('t/0')?.offset).toBe(21);
   });
 
-  test('a group is not sent beyond the end, and says so when it stands there', async () => {
+  test('a commit beyond the log end is rejected, and an existing one is reported', async () => {
     const cluster = await filled(9);
     const consumer = await consumerOf(cluster, { group: 'g' });
     const code = 'OFFSET_OUT_OF_RANGE';

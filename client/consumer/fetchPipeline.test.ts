@@ -39,7 +39,7 @@ function stallAfterFirst(cluster: FakeCluster, stallMs: number): void {
 }
 
 describe('the next fetch', () => {
-  test('leaves while the records of the last one are still on their way', async () => {
+  test('is sent while the previous response is still arriving', async () => {
     const { cluster, consumer, asked } = await start();
     stallAfterFirst(cluster, 1000);
     const reading = readValues(consumer, COUNT);
@@ -76,7 +76,7 @@ describe('the next fetch', () => {
     expect(asked()).toEqual(upTo(COUNT));
   });
 
-  test('is repeated if it fails', async () => {
+  test('is retried if it fails', async () => {
     const { cluster, consumer, asked } = await start({ until: 'latest' });
     cluster.onRequest = ({ call }) =>
       call.name === 'Fetch' && asked().length === 3
@@ -102,25 +102,28 @@ test.each([
   ['an earlier offset', [0], 5],
   ['a later offset', [2], 5],
   ['more partitions', [1, 0], 5],
-])('an early answer is only used for what it was asked for: %s', async (_, offsets, fetchCount) => {
-  const { cluster, consumer } = await start();
-  consumer.abort();
-  cluster.seen.length = 0;
-  const { address } = cluster.node(0);
-  const options = { clientName: 'test', connectTimeoutMs: 1000, firstContactMs: 1000 };
-  const pool = new ConnectionPool(cluster.world, { addresses: [address], ...options });
-  const pipeline = new FetchPipeline(
-    { pool, world: cluster.world },
-    settingsOf({ topic: 't', fetchBytes: 1 }),
-    () => 1000,
-  );
-  const place = { topic: 't', partition: 0, isNamed: false, start: offset(0), nowMs: 0 };
-  const reads = offsets.map(() => readPartition(place));
-  for (let i = 0; i < 2; i += 1) await cluster.until(pipeline.ask(address, reads.slice(0, 1)));
-  await cluster.run(100);
-  reads.forEach((read, i) => (read.fetchOffset = offset(offsets[i]!)));
-  const { results } = await cluster.until(pipeline.ask(address, reads));
-  await cluster.run(100);
-  expect(results).toMatchObject(offsets.map((each) => ({ nextOffset: each + 1 })));
-  expect(cluster.count('Fetch')).toBe(fetchCount);
-});
+])(
+  'a prefetched response is used only for a matching fetch: %s',
+  async (_, offsets, fetchCount) => {
+    const { cluster, consumer } = await start();
+    consumer.abort();
+    cluster.seen.length = 0;
+    const { address } = cluster.node(0);
+    const options = { clientName: 'test', connectTimeoutMs: 1000, firstContactMs: 1000 };
+    const pool = new ConnectionPool(cluster.world, { addresses: [address], ...options });
+    const pipeline = new FetchPipeline(
+      { pool, world: cluster.world },
+      settingsOf({ topic: 't', fetchBytes: 1 }),
+      () => 1000,
+    );
+    const place = { topic: 't', partition: 0, isNamed: false, start: offset(0), nowMs: 0 };
+    const reads = offsets.map(() => readPartition(place));
+    for (let i = 0; i < 2; i += 1) await cluster.until(pipeline.ask(address, reads.slice(0, 1)));
+    await cluster.run(100);
+    reads.forEach((read, i) => (read.fetchOffset = offset(offsets[i]!)));
+    const { results } = await cluster.until(pipeline.ask(address, reads));
+    await cluster.run(100);
+    expect(results).toMatchObject(offsets.map((each) => ({ nextOffset: each + 1 })));
+    expect(cluster.count('Fetch')).toBe(fetchCount);
+  },
+);

@@ -132,7 +132,7 @@ beforeEach(async () => {
 });
 
 describe('partitions', () => {
-  test('are shared evenly as members come and go, and each record is read once', async () => {
+  test('are assigned evenly as members come and go, and each record is read once', async () => {
     const [one, two] = await start('one', 'two');
     const both = [one!, two!];
     await untilShared(both, [3, 3]);
@@ -151,7 +151,7 @@ describe('partitions', () => {
     expect(allRead(all)).toHaveLength(sentCount);
   });
 
-  test('that stay are read on while others move', async () => {
+  test('that keep their owner are still read during a rebalance', async () => {
     const [one] = await start('one');
     await untilShared([one!], [6]);
     one!.recordMs = 5;
@@ -184,7 +184,7 @@ describe('partitions', () => {
     expect(died.size - repeated.length).toBeGreaterThan(0);
   });
 
-  test('of a member that slept are left to those who have read them since', async () => {
+  test('of a member that stalled stay with their new owners', async () => {
     const [one, two] = await start('one', 'two');
     await untilShared([one!, two!], [3, 3]);
     two!.recordMs = 20;
@@ -231,7 +231,7 @@ describe('partitions', () => {
     expect(countsOf(programs)).toEqual([4, 4]);
   });
 
-  testInFull('of several topics are shared, also with more members than partitions', async () => {
+  testInFull('of several topics are assigned, also with more members than partitions', async () => {
     await wait(writer.admin.createTopic({ name: 'u', partitions: 1 }));
     const topics = ['u'];
     const programs = await wait(
@@ -246,7 +246,7 @@ describe('partitions', () => {
 });
 
 describe('records', () => {
-  test('that the program has not finished go with their partition only afterwards', async () => {
+  test('that are being processed delay the handover of their partition', async () => {
     const [one] = await start('one');
     one!.recordMs = 10_000;
     await write(1);
@@ -257,7 +257,7 @@ describe('records', () => {
     expect(allRead([one!, two!])).toHaveLength(sentCount);
   });
 
-  test('that the program has not finished are read again after close, but for commit', async () => {
+  test('that are unfinished at close are redelivered, unless committed', async () => {
     await write(2, 't', 1);
     const { client } = new Program('one');
     const readOne = async (isSaved: boolean): Promise<number> => {
@@ -361,7 +361,7 @@ describe('a group', () => {
     });
   });
 
-  test('tells who reads what', async () => {
+  test('reports its assignment', async () => {
     const programs = await start('one', 'two');
     await untilShared(programs, [3, 3]);
     const { members = [] } = await wait(writer.admin.describeConsumerGroup(GROUP));
@@ -382,7 +382,7 @@ test.each([
     { group: 'g', topics: ['t'], from: { type: 'offset', offset: 5 } },
     'each partition has its own',
   ],
-])('subscribe(%j) is refused', async (options, message) => {
+])('subscribe(%j) is rejected', async (options, message) => {
   await expect(writer.subscribe(options as unknown as SubscriptionOptions)).rejects.toMatchObject({
     code: 'INVALID_CONFIG',
     message: expect.stringContaining(message),

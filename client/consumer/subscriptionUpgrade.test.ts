@@ -8,7 +8,7 @@ import { Client } from '../client.ts';
 
 const SUBSCRIPTION = { group: 'g', topics: ['t'] };
 
-test('subscribe() says at once what is missing, and works once the upgrade is final', async () => {
+test('subscribe() fails at once with the reason, and works once the upgrade is finalized', async () => {
   const timing = { ...SIM_TIMING, upgradeHoldMs: 3_600_000 };
   const cluster = new SimCluster({ seed: 1, nodeCount: 1, timing });
   const clients = new SimClients(cluster);

@@ -61,7 +61,7 @@ async function failure(address: string, options: TlsOptions): Promise<string> {
 describe('a client with TLS says what is wrong at once:', () => {
   const begins = 'TLS_FAILED No secure connection with ADDRESS: ';
 
-  test('an authority that it does not trust', async () => {
+  test('an untrusted CA', async () => {
     const wanted = `${begins}its certificate is not signed by a trusted CA`;
     expect(await failure(await serveTls(), filesOf(stranger))).toContain(wanted);
     expect(await failure(await serveTls(), {})).toContain(wanted);
@@ -117,7 +117,7 @@ describe('a client with TLS says what is wrong at once:', () => {
   });
 });
 
-test('a client shows the certificate that its files hold when it connects', async () => {
+test('a client presents the certificate that its files hold when it connects', async () => {
   const files = filesOf();
   const names: unknown[] = [];
   const { certificate: cert, key } = makeCertificate({ name: 'n', issuer: authority, hosts });

@@ -99,12 +99,15 @@ describe.each([true, false])('a node (with Ping: %s)', (hasPing) => {
 test.each([
   [1, false],
   [100_000, true],
-])('another node behind a Service excuses a request of %i bytes: %s', async (sizeBytes, isOpen) => {
-  const { cluster, link, survives } = await waiting({ sizeBytes });
-  link.isJammed = true;
-  link.target = cluster.node(1).address;
-  expect(await survives(5000)).toBe(isOpen);
-});
+])(
+  'a probe that reaches another node keeps a request of %i bytes alive: %s',
+  async (sizeBytes, isOpen) => {
+    const { cluster, link, survives } = await waiting({ sizeBytes });
+    link.isJammed = true;
+    link.target = cluster.node(1).address;
+    expect(await survives(5000)).toBe(isOpen);
+  },
+);
 
 test('a longer connectTimeoutMs allows a longer silence', async () => {
   const { cluster, survives } = await waiting({ connectTimeoutMs: 10_000 });
@@ -112,7 +115,7 @@ test('a longer connectTimeoutMs allows a longer silence', async () => {
   expect([await survives(10_000), await survives(2000)]).toEqual([true, false]);
 });
 
-test('an unwell node is left only for one that is well', async () => {
+test('a degraded node is left only for a healthy one', async () => {
   const { cluster, node, pool, survives } = await waiting({});
   const other = cluster.node(1);
   node.isUnwell = true;

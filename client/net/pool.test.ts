@@ -7,8 +7,8 @@ import { FakeCluster } from '../testing/fakeCluster.ts';
 import { bytesOf } from '../testing/records.ts';
 import type { ClientWorld } from '../world.ts';
 
-describe('the failure that is told', () => {
-  test('is what a node answered, not that another one is down', async () => {
+describe('the reported error', () => {
+  test("is a node's error, not that another node is down", async () => {
     const cluster = new FakeCluster(3);
     cluster.addTopic('t');
     for (const index of [1, 2]) cluster.crash(index);
@@ -18,7 +18,7 @@ describe('the failure that is told', () => {
     await expect(cluster.until(asking)).rejects.toMatchObject({ message: 'Scripted' });
   });
 
-  test('is what a node answered, not that a later question got no answer', async () => {
+  test("is a node's error, not the timeout of a later request", async () => {
     const cluster = new FakeCluster(1);
     cluster.addTopic('t');
     let isFirst = true;
@@ -42,7 +42,7 @@ describe('the failure that is told', () => {
   });
 });
 
-test('a node that slows the user down gets more time for its answers, but not for ever', async () => {
+test('a throttling node gets more time to respond, up to a limit', async () => {
   const cluster = new FakeCluster(1);
   cluster.onRequest = ({ call }) => (call.name === 'Metadata' ? 'Slowed' : undefined);
   const listing = cluster.client().admin.listTopics();
@@ -53,7 +53,7 @@ test('a node that slows the user down gets more time for its answers, but not fo
 });
 
 describe('the handshake', () => {
-  test('comes first, and what was asked before it follows in order', async () => {
+  test('comes first, and queued requests follow in order', async () => {
     const cluster = new FakeCluster(1);
     const client = cluster.client({ clientName: 'tests' });
     await cluster.until(
@@ -68,7 +68,7 @@ describe('the handshake', () => {
     expect(cluster.node(0).connectionsCount).toBe(1);
   });
 
-  test('a node that does not speak a request says so, at once', async () => {
+  test('a request that the node does not support fails at once', async () => {
     const cluster = new FakeCluster(1);
     const node = cluster.node(0);
     node.apis = node.apis.map((api) =>
@@ -81,7 +81,7 @@ describe('the handshake', () => {
     });
   });
 
-  test('what is no node at all is told from one that is down', async () => {
+  test('a server that is not Walrus is distinguished from a node that is down', async () => {
     const cluster = new FakeCluster(1);
     Object.assign(cluster.node(0), { id: 0 }); // no node has it: the answer cannot be read
     await expect(cluster.until(cluster.client().admin.listTopics(), 100)).rejects.toMatchObject({
@@ -89,7 +89,7 @@ describe('the handshake', () => {
     });
   });
 
-  test('a refused handshake is the failure of what was asked', async () => {
+  test('a rejected handshake fails the queued requests', async () => {
     const cluster = new FakeCluster(1);
     cluster.onRequest = () => new WalrusError('UNSUPPORTED_VERSION', 'Too old');
     await expect(cluster.until(cluster.client().admin.listTopics(), 100)).rejects.toMatchObject({
@@ -111,7 +111,7 @@ describe('the handshake', () => {
 });
 
 describe('a cluster that never answered', () => {
-  test('is looked for as long as was asked for; one that did, for the time of a request', async () => {
+  test('is retried for firstContactMs, and after first contact for the request timeout', async () => {
     const cluster = new FakeCluster(1);
     cluster.crash(0);
     const client = cluster.client({ firstContactMs: 500 });
@@ -129,7 +129,7 @@ describe('a cluster that never answered', () => {
 });
 
 describe('several addresses', () => {
-  test('nodes that are down are passed by', async () => {
+  test('nodes that are down are skipped', async () => {
     for (let seed = 0; seed < 10; seed += 1) {
       const cluster = new FakeCluster(3, seed);
       cluster.crash(0);
@@ -149,7 +149,7 @@ describe('several addresses', () => {
     expect(first.size).toBe(3);
   });
 
-  test('with all of them down the attempts become rarer, and the failure comes in time', async () => {
+  test('with all of them down, retries back off and the request fails in time', async () => {
     const cluster = new FakeCluster(3);
     for (const index of [0, 1, 2]) cluster.crash(index);
     let connects = 0;
@@ -172,7 +172,7 @@ describe('several addresses', () => {
     expect(connects).toBeLessThan(30);
   });
 
-  test('a node that hangs does not get all the time', async () => {
+  test('a hung node does not use up the whole timeout', async () => {
     const cluster = new FakeCluster(3);
     const client = cluster.client({ requestTimeoutMs: 10_000 });
     await cluster.until(client.admin.listTopics());
@@ -181,7 +181,7 @@ describe('several addresses', () => {
     await cluster.until(client.admin.listTopics(), 9000);
   });
 
-  test('neither does a connection that hangs behind the only address', async () => {
+  test('a hung connection to the only address does not use up the whole timeout', async () => {
     const cluster = new FakeCluster(1);
     const client = cluster.client({ requestTimeoutMs: 10_000 });
     await cluster.until(client.admin.listTopics());
@@ -237,8 +237,8 @@ describe('several addresses', () => {
   });
 });
 
-describe('an answer that was lost', () => {
-  test('the topic that is there was created by the lost attempt', async () => {
+describe('a lost response', () => {
+  test('creating a topic succeeds if the lost attempt created it', async () => {
     const cluster = new FakeCluster(1);
     let isFirst = true;
     cluster.onRequest = ({ call }) => {
@@ -250,7 +250,7 @@ describe('an answer that was lost', () => {
     expect(cluster.count('CreateTopic')).toBe(2);
   });
 
-  test('a topic that was there before is still a failure', async () => {
+  test('creating a topic still fails if it existed before', async () => {
     const cluster = new FakeCluster(1);
     cluster.addTopic('t');
     const creating = cluster.client().admin.createTopic({ name: 't' });
@@ -258,7 +258,7 @@ describe('an answer that was lost', () => {
   });
 });
 
-test('a closed client fails what waits and takes nothing more', async () => {
+test('a closed client fails pending requests, and rejects new ones', async () => {
   const cluster = new FakeCluster(1);
   cluster.addTopic('t');
   const client = cluster.client();

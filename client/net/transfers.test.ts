@@ -83,7 +83,7 @@ test('a response that stops times out', async () => {
   expect([await survives(1900), await survives(200)]).toEqual([true, false]);
 });
 
-test('pings and prompt responses give a hung request no time', async () => {
+test("pings and prompt responses do not extend a hung request's timeout", async () => {
   const { cluster, send, respond, survives } = await slowLink();
   void Promise.all([send(), send()]);
   await cluster.run(1800);
@@ -121,7 +121,7 @@ test('an upload and a request behind it have its timeout after the last progress
   expect([await survives(9000), await survives(1000)]).toEqual([true, false]);
 });
 
-test('an upload gives no time to a request that the node has read', async () => {
+test('an upload does not extend the timeout of a request that the node has read', async () => {
   const { cluster, link, send, upload, survives } = await slowLink();
   void send();
   await cluster.run(500); // a ping passes it

@@ -52,7 +52,7 @@ async function sendAndClose(
   await cluster.until(producer.close(), 200_000);
 }
 
-describe('what fails is sent again, once in the log and in order', () => {
+describe('retries store each record once, in order', () => {
   const scripts: Record<string, readonly Fate[]> = {
     'no failure': [],
     'a lost request': ['CloseBefore'],
@@ -74,7 +74,7 @@ describe('what fails is sent again, once in the log and in order', () => {
     expect(producer.bufferedBytes).toBe(0);
   });
 
-  test('a retry has the sequence of the first sending', async () => {
+  test('a retry keeps its sequence number', async () => {
     const { cluster, producer } = await started();
     scriptProduce(cluster, ['CloseAfter']);
     await sendAndClose(cluster, producer, 1);
@@ -85,7 +85,7 @@ describe('what fails is sent again, once in the log and in order', () => {
     expect(sent[1]).toBe(sent[0]);
   });
 
-  test.each(testSeeds(8))('anything at random, seed %d', async (seed) => {
+  test.each(testSeeds(8))('under random faults, seed %d', async (seed) => {
     const { cluster, producer } = await started();
     const random = new SeededRandom(seed);
     const codes: readonly Fate[] = [
@@ -129,7 +129,7 @@ describe('the leader', () => {
   test.each([
     ['at once if it has a successor', 2, true],
     ['after a pause if it has none yet', 0, false],
-  ])('a batch that it refuses is sent again %s', async (_, successor, isPrompt) => {
+  ])('a batch that it rejects is sent again %s', async (_, successor, isPrompt) => {
     const { cluster, producer } = await started();
     await cluster.until(producer.deliver({ value: bytesOf('0') }));
     const atMs: number[] = [];
@@ -144,7 +144,7 @@ describe('the leader', () => {
     expect(atMs[1]! - atMs[0]! < shortestPauseMs).toBe(isPrompt);
   });
 
-  test('batches that wait for the route to change never go before one that failed', async () => {
+  test('batches that wait for the route to change never overtake one that failed', async () => {
     const { cluster, producer } = await started({ lingerMs: 0 });
     await cluster.until(producer.deliver({ value: bytesOf('0') }));
     // The first batch of a new producer: in doubt at the old leader while the new one takes over.
@@ -162,7 +162,7 @@ describe('the leader', () => {
     expect(cluster.log('t').values()).toEqual(['0', ...numbered(10)]);
   });
 
-  test('nothing goes to a new leader before what is under way to the old one has come back or is given up', async () => {
+  test('nothing goes to a new leader until requests to the old one complete or are abandoned', async () => {
     const { cluster, producer } = await started({ requestTimeoutMs: 5000 });
     cluster.onRequest = ({ node, call }) =>
       call.name === 'Produce' && node.id === 1 ? 'Silence' : undefined;
@@ -185,7 +185,7 @@ describe('the leader', () => {
     expect(sequences).toEqual([0, 1, 2]);
   });
 
-  test('a node that is down is passed by', async () => {
+  test('a node that is down is skipped', async () => {
     const { cluster, producer } = await started();
     await cluster.until(producer.deliver({ value: bytesOf('0') }));
     cluster.crash(0);
@@ -207,7 +207,7 @@ describe('the producer id', () => {
     expect(cluster.log('t').values()).toEqual(['0', '1']);
   });
 
-  test('a batch that came before the first one of its producer does not cost the id', async () => {
+  test('is kept if later batches reach the log before the first one', async () => {
     const { cluster, producer } = await started();
     // The first is in doubt, the others come to a log that does not know their producer.
     scriptProduce(cluster, [failure('TIMED_OUT')]);
@@ -216,7 +216,7 @@ describe('the producer id', () => {
     expect(cluster.count('InitProducer')).toBe(1);
   });
 
-  test('a batch out of order alone has lost its place: a new id', async () => {
+  test('is replaced if the only batch in flight is out of order', async () => {
     const { cluster, producer } = await started();
     scriptProduce(cluster, [failure('OUT_OF_ORDER_SEQUENCE')]);
     await cluster.until(producer.deliver({ value: bytesOf('0') }));
@@ -225,9 +225,9 @@ describe('the producer id', () => {
   });
 });
 
-describe('a change of the leader', () => {
+describe('a leader change', () => {
   test.each([1, 2, 3, 4, 5, 6])(
-    'that is cut off does not hold up its records, seed %d',
+    'a leader that is cut off does not block records, seed %d',
     async (seed) => {
       const { cluster, producer } = await started({}, { seed });
       await cluster.until(producer.deliver({ value: bytesOf('0') }));
@@ -284,7 +284,7 @@ describe('a change of the leader', () => {
 });
 
 describe('flush and close', () => {
-  test('flush waits for what was taken before it, not for what others continue sending', async () => {
+  test('flush waits only for records sent before it', async () => {
     const { cluster, producer } = await started();
     const state = { isFlushed: false };
     void producer.sendValue(bytesOf('0'));
@@ -299,7 +299,7 @@ describe('flush and close', () => {
     expect(producer.bufferedBytes).toBeGreaterThan(0);
   });
 
-  test('close takes no more records', async () => {
+  test('close rejects further records', async () => {
     const { cluster, producer } = await started();
     void producer.sendValue(bytesOf('0'));
     const closing = producer.close();
@@ -319,7 +319,7 @@ describe('options', () => {
     { maxBufferedBytes: Number.POSITIVE_INFINITY },
     { requestTimeoutMs: 0.5 },
     { deliveryTimeoutMs: Number.NaN },
-  ])('%p is refused', async (options) => {
+  ])('%p is rejected', async (options) => {
     const code = 'partition' in options ? 'PARTITION_NOT_FOUND' : 'INVALID_CONFIG';
     await expect(started(options)).rejects.toMatchObject({ code });
   });
@@ -339,7 +339,7 @@ function stored(cluster: FakeCluster): unknown[] {
   });
 }
 
-describe('records of programs', () => {
+describe('record arguments', () => {
   test('strings are stored as UTF-8: values, keys and headers', async () => {
     const { cluster, producer } = await started();
     void producer.sendValue('gr\u00fcn');
@@ -392,7 +392,7 @@ describe('records of programs', () => {
     [{ value: 'a', timestampMs: new Date(5) }, 'not a Date: write value.getTime()'],
     [{ value: 'a', timestampMs: NaN }, 'must be a whole number from 0 to'],
     [{ value: 'a', timestampMs: -1 }, 'must be a whole number from 0 to'],
-  ])('%j is refused before it is stored', async (record, message) => {
+  ])('%j is rejected before it is stored', async (record, message) => {
     const { cluster, producer } = await started();
     await expect(producer.deliver(record as OutgoingRecord)).rejects.toMatchObject({
       code: 'INVALID_CONFIG',
@@ -408,13 +408,13 @@ describe('records of programs', () => {
     [0, 4],
     [2, 2],
     [0.5, 1],
-  ])('a range that is not within its source is refused: %d, %d', async (start, length) => {
+  ])('a range that is not within its source is rejected: %d, %d', async (start, length) => {
     const { producer } = await started();
     expect(() => producer.sendRange(bytesOf('abc'), start, length)).toThrow('of sendRange() must');
   });
 });
 
-describe('closing within a bound', () => {
+describe('closing with a timeout', () => {
   test('says how many records are not acknowledged, and why', async () => {
     const { cluster, producer } = await started();
     cluster.onRequest = ({ call }) =>
@@ -462,24 +462,24 @@ async function longestPauseMs(code: ErrorCode): Promise<number> {
   return Math.max(...atMs.slice(1).map((ms, index) => ms - atMs[index]!));
 }
 
-describe('pauses between attempts', () => {
+describe('retry backoff', () => {
   const LATENCY_MS_MAX = 10;
 
   test.each(['NOT_LEADER', 'METADATA_UNAVAILABLE', 'NOT_ENOUGH_REPLICAS'] as const)(
-    'stay short while nobody leads: %s',
+    'stays short while there is no leader: %s',
     async (code) => {
       const longestMs = await longestPauseMs(code);
       expect(longestMs).toBeLessThan(LEADERLESS_BACK_OFF_MAX_MS + LATENCY_MS_MAX);
     },
   );
 
-  test('grow when the node has too much to do', async () => {
+  test('grows when the node is overloaded', async () => {
     expect(await longestPauseMs('OVERLOADED')).toBeGreaterThan(2 * LEADERLESS_BACK_OFF_MAX_MS);
   });
 });
 
-describe('the end of patience', () => {
-  test('it comes in time for every record, also for those whose batch waits for room', async () => {
+describe('the delivery timeout', () => {
+  test('applies to every record, also under backpressure', async () => {
     const deliveryTimeoutMs = 1000;
     const { cluster, producer } = await started({ batchBytes: 65_536, deliveryTimeoutMs });
     cluster.onRequest = ({ call }) => (call.name === 'Produce' ? 'Silence' : undefined);
@@ -498,7 +498,7 @@ describe('the end of patience', () => {
     expect(Math.min(...waitedMs)).toBeGreaterThanOrEqual(deliveryTimeoutMs / 2);
   });
 
-  test('a record fails with what was in its way when its time is over, and the next one continues', async () => {
+  test('an expired record fails with the cause, and the next one continues', async () => {
     const { cluster, producer } = await started({ deliveryTimeoutMs: 2000 });
     cluster.onRequest = ({ call }) =>
       call.name === 'Produce' ? failure('NOT_ENOUGH_REPLICAS') : undefined;
@@ -512,7 +512,7 @@ describe('the end of patience', () => {
     expect(producer.counts).toMatchObject({ acknowledgedRecords: 1, failedRecords: 1 });
   });
 
-  test('a full disk is told, whatever else is answered until the time is over', async () => {
+  test('a full disk is reported, whatever other errors occur before the timeout', async () => {
     const { cluster, producer } = await started({ deliveryTimeoutMs: 2000 });
     const noise = ['NOT_LEADER', 'SEGMENT_SEALED', 'METADATA_UNAVAILABLE'] as const;
     scriptProduce(cluster, [failure('DISK_FULL')]);
@@ -528,7 +528,7 @@ describe('the end of patience', () => {
     expect(count).toBeGreaterThan(noise.length);
   });
 
-  test('a full disk is told within TIMED_OUT when the record may be stored all the same', async () => {
+  test('a full disk is reported within TIMED_OUT if the record may have been stored', async () => {
     const { cluster, producer } = await started({ deliveryTimeoutMs: 2000 });
     scriptProduce(cluster, [failure('DISK_FULL'), failure('TIMED_OUT')]);
     const scripted = cluster.onRequest;
@@ -552,7 +552,7 @@ describe('the end of patience', () => {
     await cluster.until(producer.flush());
   });
 
-  test('what the client cannot read is no proof that nothing was stored', async () => {
+  test('an unreadable response does not prove that nothing was stored', async () => {
     const { cluster, producer } = await started();
     let isFirst = true;
     const serve = cluster.serve.bind(cluster);
@@ -582,7 +582,7 @@ describe('batches', () => {
     expect(requests).toBeLessThan(70);
   });
 
-  test('that wait for room set no timers meanwhile, and go when an answer makes room', async () => {
+  test('set no timers under backpressure, and are sent when a response frees capacity', async () => {
     const { cluster, producer } = await started({ requestTimeoutMs: 60_000 });
     const answers: (() => void)[] = [];
     const serve = cluster.serve.bind(cluster);
@@ -618,7 +618,7 @@ describe('batches', () => {
 });
 
 describe('records without a key', () => {
-  test.each([0, 1])('leave a partition that takes nothing: %d', async (dead) => {
+  test.each([0, 1])('avoid a stalled partition: %d', async (dead) => {
     const { cluster, producer } = await started({ batchBytes: 65_536 }, { partitions: 2 });
     cluster.onRequest = ({ call }) =>
       call.name === 'Produce' && call.request.partition === dead
@@ -637,34 +637,37 @@ describe('records without a key', () => {
     expect(stored.sort((a, b) => Number(a) - Number(b))).toEqual(numbered(300));
   });
 
-  test.each([0, 1])('go to the first partition that has room again, not to %d', async (dead) => {
-    const options = { batchBytes: 65_536, requestTimeoutMs: 60_000 };
-    const { cluster, producer } = await started(options, { partitions: 2 });
-    const serve = cluster.serve.bind(cluster);
-    let release: () => void = () => undefined;
-    const released = new Promise<void>((resolve) => {
-      release = resolve;
-    });
-    cluster.serve = async (node, call) => {
-      if (call.name !== 'Produce') return await serve(node, call);
-      await (call.request.partition === dead ? new Promise(() => undefined) : released);
-      return await serve(node, call);
-    };
-    // Both partitions have as much as they take, and one of them holds a batch.
-    for (const text of numbered(2 * PIPELINE_WINDOW_MAX + 2)) {
-      void producer.sendValue(bytesOf(text));
+  test.each([0, 1])(
+    'go to the first partition that has capacity again, not to %d',
+    async (dead) => {
+      const options = { batchBytes: 65_536, requestTimeoutMs: 60_000 };
+      const { cluster, producer } = await started(options, { partitions: 2 });
+      const serve = cluster.serve.bind(cluster);
+      let release: () => void = () => undefined;
+      const released = new Promise<void>((resolve) => {
+        release = resolve;
+      });
+      cluster.serve = async (node, call) => {
+        if (call.name !== 'Produce') return await serve(node, call);
+        await (call.request.partition === dead ? new Promise(() => undefined) : released);
+        return await serve(node, call);
+      };
+      // Both partitions have as much as they take, and one of them holds a batch.
+      for (const text of numbered(2 * PIPELINE_WINDOW_MAX + 2)) {
+        void producer.sendValue(bytesOf(text));
+        await cluster.run(20);
+      }
+      release();
       await cluster.run(20);
-    }
-    release();
-    await cluster.run(20);
-    const before = cluster.log('t', 1 - dead).values().length;
-    for (const text of numbered(100)) {
-      void producer.sendValue(bytesOf(text));
-      await cluster.run(20);
-    }
-    expect(cluster.log('t', 1 - dead).values().length - before).toBe(100);
-    producer.abort(failure('CONNECTION_FAILED'));
-  });
+      const before = cluster.log('t', 1 - dead).values().length;
+      for (const text of numbered(100)) {
+        void producer.sendValue(bytesOf(text));
+        await cluster.run(20);
+      }
+      expect(cluster.log('t', 1 - dead).values().length - before).toBe(100);
+      producer.abort(failure('CONNECTION_FAILED'));
+    },
+  );
 });
 
 describe('memory', () => {
@@ -720,14 +723,14 @@ async function limited(maxFrameBytes: number): Promise<FakeCluster> {
 test.each([
   ['0', 'Option "partition" of producer() must be a number, not "0": write 0'],
   [5, 'There is no partition 5 of t: it has 1'],
-])('partition %j is refused', async (partition, message) => {
+])('partition %j is rejected', async (partition, message) => {
   const cluster = await limited(1024);
   const opening = cluster.client().producer({ topic: 't', partition: partition as number });
   await expect(cluster.until(opening)).rejects.toThrow(message);
 });
 
 describe("the nodes' limits", () => {
-  test('batches are no larger than the nodes take', async () => {
+  test('batches are no larger than the nodes accept', async () => {
     const cluster = await limited(1024);
     const producer = await cluster.until(cluster.client().producer({ topic: 't' }));
     await sendAndClose(cluster, producer, 300);
@@ -749,7 +752,7 @@ describe("the nodes' limits", () => {
     expect(producer.bufferedBytes).toBe(0);
   });
 
-  test('a record that can never fit is refused at once, with what to do', async () => {
+  test('a record that can never fit is rejected at once, with the remedy', async () => {
     const cluster = await limited(4096);
     const client = cluster.client();
     const producer = await cluster.until(client.producer({ topic: 't', batchBytes: 1_000_000 }));
@@ -766,7 +769,7 @@ describe("the nodes' limits", () => {
     await cluster.until(client.close(), 1000);
   });
 
-  test('a frame over the limit never leaves: what is under way to the node continues', async () => {
+  test('a frame over the limit is never sent, and requests in flight continue', async () => {
     const cluster = await limited(4096);
     cluster.node(0).maxBatchBytes = 100_000; // said wrongly
     const client = cluster.client();
@@ -784,7 +787,7 @@ describe("the nodes' limits", () => {
 });
 
 describe('close', () => {
-  test('ends within the delivery time-out when no node answers', async () => {
+  test('ends within the delivery timeout when no node responds', async () => {
     const cluster = new FakeCluster(3);
     cluster.addTopic('t');
     const client = cluster.client();
@@ -825,7 +828,7 @@ describe('how long a batch lingers', () => {
     expect(batches).toEqual([[atMs, 2]]);
   });
 
-  test('awaited records are collected while a batch is in flight, and follow its answer', async () => {
+  test('awaited records are collected while a batch is in flight, and follow its response', async () => {
     const { cluster, producer, batches } = await warm({});
     for (const atMs of [0, 0.5, 1.5]) {
       cluster.scheduler.schedule(atMs, () => void producer.deliver({ value: 'a' }));

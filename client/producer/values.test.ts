@@ -13,7 +13,7 @@ async function started(partitions = 1) {
 }
 
 describe('lists of values', () => {
-  test('are stored in order, across batches, and with one time', async () => {
+  test('are stored in order, across batches, and with one timestamp', async () => {
     const { cluster, producer } = await started();
     const texts = ['', 'gr\u00fcn', ...numbered(200), 'x'.repeat(2 * BATCH_BYTES), 'last'];
     const values = Object.freeze(texts.map((text, i) => (i % 2 === 0 ? text : bytesOf(text))));
@@ -27,7 +27,7 @@ describe('lists of values', () => {
     expect(producer.bufferedBytes).toBe(0);
   });
 
-  test('go to all partitions, and ask to wait when the buffer is full', async () => {
+  test('go to all partitions, and signal backpressure when the buffer is full', async () => {
     const { cluster, producer } = await started(3);
     const room = producer.sendValues(numbered(500));
     expect(room).toBeInstanceOf(Promise);
@@ -46,14 +46,14 @@ describe('lists of values', () => {
     [new Array<string>(2).fill('a', 0, 1), 'not undefined'],
     [['a', '\ud800'], 'half a character'],
     [['a', new Uint8Array(2 ** 27)], `Cannot send a record of ${2 ** 27} bytes`],
-  ])('are refused as a whole: %#', async (values, message) => {
+  ])('are rejected as a whole: %#', async (values, message) => {
     const { cluster, producer } = await started();
     expect(() => producer.sendValues(values as string[])).toThrow(message);
     await cluster.until(producer.close());
     expect(cluster.log('t').values()).toEqual([]);
   });
 
-  test('name the value that is refused', async () => {
+  test('name the value that is rejected', async () => {
     const { producer } = await started();
     const send = (): unknown => producer.sendValues(['a', 'b', new Uint8Array(2 ** 27)]);
     expect(send).toThrow('At index 2 of the list');
@@ -61,7 +61,7 @@ describe('lists of values', () => {
     expect(send).toThrow(expect.objectContaining({ code: 'TOO_LARGE', details }));
   });
 
-  test('are refused with the reason after an abort', async () => {
+  test('are rejected with the reason after an abort', async () => {
     const { cluster, producer } = await started();
     const delivered = producer.deliver({ value: 'a' }).catch(String);
     producer.abort();

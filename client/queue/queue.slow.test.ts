@@ -226,7 +226,7 @@ test('a lost lock aborts its job, and a deleted queue ends its worker', async ()
   client.abort();
 });
 
-test('a job that kills its worker takes no other along', async () => {
+test('a job that crashes its worker does not make other jobs fail', async () => {
   const { client, open, status } = await setUp('a', 'poison', 'b', 'c');
   const configs = { 'share.record.lock.duration.ms': 1000, 'share.retry.backoff.ms': 10 };
   const done: string[] = [];

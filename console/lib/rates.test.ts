@@ -22,6 +22,6 @@ test('rates add up over nodes, without one that has restarted or appeared', () =
   ).toEqual({ totals, topics: new Map([['t', totals]]), p50Ms: 15, p99Ms: 19.9 });
 });
 
-test('the same reading twice is no sample', () => {
+test('a repeated reading adds no sample', () => {
   expect(sampleBetween(reading(1, 1, ['a']), reading(1, 1, ['a']))).toBeNull();
 });
