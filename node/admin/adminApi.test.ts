@@ -129,7 +129,7 @@ describe('drain', () => {
     expect(leaders.has(machine)).toBe(true);
   });
 
-  test('takes what came back while nobody else was there, and is forgotten by a restart', async () => {
+  test('resumes when other nodes return, and is cleared by a restart', async () => {
     const admins = await Admins.start();
     const { scenario } = admins;
     const { cluster } = scenario;
@@ -153,7 +153,7 @@ describe('drain', () => {
     expect(admins.of(machine).node().phase).toBe('Serving');
   });
 
-  test('of all nodes has nobody to hand over to, until one of them takes it back', async () => {
+  test('of all nodes has no successor until one of them cancels its drain', async () => {
     const admins = await Admins.start();
     const { scenario } = admins;
     await scenario.write(1);
@@ -182,7 +182,7 @@ describe('drain', () => {
     expect(scenario.leader()).not.toBe(machine);
   });
 
-  test('of the only node rolls nothing and says that there is nobody', async () => {
+  test('of the only node rolls no segment, and reports that there is no successor', async () => {
     const admins = await Admins.start({ nodeCount: 1, metadataVoters: 1, replication: SINGLE });
     const { scenario } = admins;
     const [machine] = scenario.running();
@@ -206,7 +206,7 @@ describe('leadership', () => {
     return status.epoch;
   }
 
-  test('moves to a voter that is named, or to one that stays; a repeat is a success, an old epoch is not', async () => {
+  test('moves to the named voter or one that stays; a retry succeeds, a stale epoch fails', async () => {
     const admins = await Admins.start();
     const { scenario } = admins;
     const leader = scenario.metadataLeader();
@@ -240,7 +240,7 @@ describe('leadership', () => {
     ['an epoch that is no number', { to: 1, epoch: '1' }],
     ['node 0', { to: 0, epoch: 1 }],
     ['half a node', { to: 1.5, epoch: 1 }],
-  ])('is refused with %s', async (_name, body) => {
+  ])('is rejected with %s', async (_name, body) => {
     const api = new AdminApi({ parts: null } as never);
     let said: unknown = null;
     await api.moveLeadership(body).catch((error: unknown) => (said = error));
@@ -262,7 +262,7 @@ describe('a new metadata leader', () => {
   }
 
   test.each(['1s', '30s'])(
-    'calls nobody dead, and refuses no restart, with a session time-out of %s',
+    'declares no node dead, and rejects no restart, with a session timeout of %s',
     async (sessionTimeout) => {
       const admins = await Admins.start({ sessionTimeout });
       const [, heir] = await changeLeader(admins);
@@ -274,7 +274,7 @@ describe('a new metadata leader', () => {
     },
   );
 
-  test('says of a dead node that it is, in bounded time', async () => {
+  test('reports a dead node in bounded time', async () => {
     const admins = await Admins.start();
     const { cluster } = admins.scenario;
     const [leader, heir, other] = await changeLeader(admins);
@@ -286,7 +286,7 @@ describe('a new metadata leader', () => {
     expect(nodes.find(({ nodeId }) => nodeId === other.nodeId)).toMatchObject({ isAlive: false });
   });
 
-  test('takes nobody for down already whose heartbeats do not come through', async () => {
+  test('does not allow a restart by treating a node without heartbeats as already down', async () => {
     const admins = await Admins.start({ sessionTimeout: '30s' });
     const [leader, heir, other] = await changeLeader(admins);
     admins.scenario.cluster.kill(other);
@@ -316,7 +316,7 @@ describe('voters', () => {
     expect(status).toEqual({ metadataVoters, voters: metadataVoters });
   }
 
-  test('grow to five, which survive any two, and shrink to three, and all can vote again', async () => {
+  test('grow to five, which survive any two failures, and shrink to three, and all can vote again', async () => {
     const admins = await Admins.start({ nodeCount: 5, replication: FIVEFOLD });
     const { scenario } = admins;
     const { cluster } = scenario;
@@ -340,7 +340,7 @@ describe('voters', () => {
     expect(scenario.metadataLeader()).not.toBe(leader);
   });
 
-  test('shrink although the leader and another one die right then: the dead do not keep their votes', async () => {
+  test('shrink although the leader and another voter die, and the dead ones are demoted', async () => {
     const admins = await Admins.start({
       nodeCount: 5,
       metadataVoters: 5,
@@ -365,7 +365,7 @@ describe('voters', () => {
     await scenario.write(3);
   });
 
-  test('are refused when there are too few nodes, or with an old epoch; a repeat is a success', async () => {
+  test('are rejected when there are too few nodes, or with an old epoch; a retry succeeds', async () => {
     const admins = await Admins.start();
     const [asked] = admins.scenario.cluster.machines;
     const { epoch } = await admins.ask(asked!, (api) => api.cluster());
@@ -385,7 +385,7 @@ describe('voters', () => {
 });
 
 describe('a change of unknown outcome', () => {
-  test('is told as one, and not as if nobody had decided it', async () => {
+  test('is reported as unknown, not as a missing leader', async () => {
     const admins = await Admins.start();
     const { cluster } = admins.scenario;
     const leader = admins.scenario.metadataLeader();
@@ -406,7 +406,7 @@ describe('a change of unknown outcome', () => {
 });
 
 describe('can-restart', () => {
-  test('is decided by the leader whoever is asked: one node at a time, until it has caught up', async () => {
+  test('is decided by the leader via any node: one node at a time, until it has caught up', async () => {
     const admins = await Admins.start();
     const { scenario } = admins;
     const { cluster } = scenario;
@@ -447,7 +447,7 @@ describe('can-restart', () => {
     expect((await admins.reasons(asked!))[leader.nodeId - 1]).toBe('AnotherNodeIsDown');
   });
 
-  test('waits for a member that lacks what was committed, however alive it is', async () => {
+  test('waits for a live member that lacks committed records', async () => {
     const admins = await Admins.start();
     const { scenario } = admins;
     const { cluster } = scenario;
@@ -477,7 +477,7 @@ describe('can-restart', () => {
     expect(await admins.reasons(other!)).toEqual(['', '', '']);
   });
 
-  test('waits for a node whose copies of sealed segments are not whole', async () => {
+  test('waits for a node whose replicas of sealed segments are not whole', async () => {
     const admins = await Admins.start({ maxSegmentEntries: 3 });
     const { scenario } = admins;
     const { cluster } = scenario;
@@ -508,7 +508,7 @@ describe('can-restart', () => {
     expect(await admins.reasons(metadata)).toEqual(['', '', '']);
   });
 
-  test('without a majority nothing is decided, and the status is what is remembered', async () => {
+  test('without a majority, nothing is decided, and the last known status is returned', async () => {
     const admins = await Admins.start();
     const { scenario } = admins;
     const { cluster } = scenario;

@@ -20,7 +20,7 @@ async function restart(world: TieredCluster): Promise<void> {
   await world.until(() => world.machine(0).isServing);
 }
 
-test('a write-once bucket takes backups after a restart, and retries of the same content', async () => {
+test('a write-once bucket accepts backups after a restart, and retries of the same content', async () => {
   const { world, topic } = await backedUp();
   world.store.rejects = ({ method, key }) =>
     method === 'delete' || (method === 'put' && world.store.objects.has(`sim/${key}`))

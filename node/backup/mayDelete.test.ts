@@ -17,7 +17,7 @@ function standings(...worlds: TieredCluster[]): string {
   return worlds.map(({ metadata }) => metadata.tiering.standing).join();
 }
 
-test('a copy of the disks stays out, and both clusters report it', async () => {
+test('a cluster on cloned disks stays out of the store, and both clusters report it', async () => {
   const { world, topic } = await original();
   const clone = cloneOf(world);
   await world.run(3000);

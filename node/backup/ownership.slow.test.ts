@@ -14,12 +14,7 @@ import {
   runAll,
   startBeside,
 } from '../testing/tiering/sharedStore.ts';
-import {
-  COMPACTED,
-  EVICTED,
-  TieredCluster,
-  tableOf,
-} from '../testing/tiering/tieredCluster.ts';
+import { COMPACTED, EVICTED, TieredCluster, tableOf } from '../testing/tiering/tieredCluster.ts';
 
 async function recoveredFrom(world: TieredCluster): Promise<TieredCluster> {
   const clone = cloneOf(world);
@@ -74,7 +69,7 @@ test('an inherited setting adopts nothing from an original that has run since', 
   await staging.until(() => folderOf(second).length === 0);
 });
 
-test('adoption waits for another heir', async () => {
+test('adoption waits for another successor', async () => {
   const { world, topic } = await original();
   const production = await heirOf(world, 2, {});
   const staging = await heirOf(world, 3, {});
@@ -139,7 +134,7 @@ test('a directory that one node does not see takes no eviction', async () => {
   assert.equal(world.localStart(topic), 0);
 });
 
-test('tails in a directory of their own host are no backup', async () => {
+test('tails in a host-local directory do not count as a backup', async () => {
   const world = await new TieredCluster().start();
   const topics = [await world.topic({}), await world.topic({}), await world.topic({})];
   await world.nextCut();

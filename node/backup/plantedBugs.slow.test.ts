@@ -60,7 +60,7 @@ const BUGS: TrialBugs = {
     file: `${BACKUP}/ownership.ts`,
     find: 'traces.length === 0',
     replace: 'true',
-    trial: 'a copy of the disks',
+    trial: 'a cluster on cloned disks',
   },
   CopyDeletesUnannounced: {
     file: `${BACKUP}/ownership.ts`,

@@ -68,7 +68,7 @@ async function read(topic: string, node = 0): Promise<string> {
   return shown.join(' ');
 }
 
-test('a rewrite whose targets are no quorum by the time that it is staged is tried again', async () => {
+test('a rewrite is retried if its targets are no longer a quorum when it is staged', async () => {
   let shortCount = 0;
   const spies = world.cluster.machines.map(({ parts }) => {
     const call = parts!.rpc.call.bind(parts!.rpc);
@@ -169,7 +169,7 @@ test('a tombstone stays while a disk that is down may have the value', async () 
   expect(await read(topic)).toBe('2:b=1');
 });
 
-test('the dirty ratio and both lags decide when records go', async () => {
+test('the dirty ratio and both lags decide when records are removed', async () => {
   const young = await create({ 'min.compaction.lag.ms': '20000' });
   const lazy = { 'min.cleanable.dirty.ratio': '0.5' };
   const clean = await create(lazy);

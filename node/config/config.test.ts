@@ -19,7 +19,7 @@ function problems(argv: string[], env: Record<string, string> = {}, content?: ob
 }
 
 describe('resolveConfig()', () => {
-  test('takes flags over environment over file over defaults and says which', () => {
+  test('prefers flags, then environment, file and defaults, and reports the source', () => {
     const config = resolve(
       ['--node-id', '2', '--client-port=7001'],
       { WALRUS_NODE_ID: '3', WALRUS_MAX_SEGMENT_ENTRIES: '500', WALRUS_ZONE: '' },
@@ -44,7 +44,7 @@ describe('resolveConfig()', () => {
     });
   });
 
-  test("keeps the ancestor's flags", () => {
+  test('accepts the flags of the original Walrus', () => {
     const argv =
       '--node-id 3 --data-dir /d --join a:6001 --join b:6001,c:6001 --initial-peer e:6001 ' +
       '--raft-port 6003 --raft-host 0.0.0.0 --raft-advertise-host node-3 --client-port 8080 ' +
@@ -66,7 +66,7 @@ describe('resolveConfig()', () => {
     expect(resolve([], { WALRUS_RAFT_PORT: '6009' }).settings.peerPort).toBe(6009);
   });
 
-  test('takes a yes-or-no flag without a value, and only yes or no', () => {
+  test('accepts a boolean flag without a value, and only boolean values', () => {
     expect(resolve(['--replace-disk', '--node-id', '2']).settings).toMatchObject({
       replaceDisk: true,
       nodeId: 2,
@@ -78,7 +78,7 @@ describe('resolveConfig()', () => {
     ]);
   });
 
-  test('takes keywords in any case, and numbers with blanks around them', () => {
+  test('accepts keywords in any case, and numbers with blanks around them', () => {
     const env = { WALRUS_LOG_LEVEL: 'WARN', WALRUS_NODE_ID: ' 7 ' };
     const config = resolve(['--replace-disk=True'], env, { metadataVoters: ' 5' });
     expect(config.errors).toEqual([]);
@@ -99,7 +99,7 @@ describe('resolveConfig()', () => {
     ]);
   });
 
-  test('says the range of a value that is wrong, where it came from, and all problems at once', () => {
+  test('reports all invalid values at once, each with its range and source', () => {
     expect(
       problems(
         ['--node-id', '0', '--log-level', 'loud', '--raft-tick-interval', '2s', '--join', 'a'],
@@ -118,7 +118,7 @@ describe('resolveConfig()', () => {
     expect(resolve([], {}, { maxSegmentAge: '1.5h' }).settings.maxSegmentAge).toBe(5_400_000);
   });
 
-  test('refuses stray arguments, flags without value or given twice, and files that are no object', () => {
+  test('rejects stray arguments, flags without value or given twice, and files that are no object', () => {
     expect(problems(['start', '--node-id', '1', '--data-dir', '--zone'])).toEqual([
       'Unexpected argument "start": settings are given as --flag value',
       'The flag --data-dir needs a value',
@@ -170,7 +170,7 @@ describe('resolveConfig()', () => {
     expect(resolve(argv)).toMatchObject({ settings: { raftHeartbeatTicks: ticks }, errors: [] });
   });
 
-  test('refuses values that contradict each other', () => {
+  test('rejects values that contradict each other', () => {
     expect(
       problems(
         (
@@ -198,7 +198,7 @@ describe('resolveConfig()', () => {
     ]);
   });
 
-  test('refuses a port that is given twice, where both would listen on it', () => {
+  test('rejects a port that is given twice, where both would listen on it', () => {
     const twice = '--client-port 7001 --peer-port 7001';
     const problem = 'Invalid peerPort "7001": the clientPort is the same';
     expect(problems(twice.split(' '))).toEqual([problem]);
@@ -239,7 +239,7 @@ describe('the table of settings', () => {
   test.each([
     ['configuration.md', configurationDocument],
     ['kafka-topic-configs.md', topicConfigsDocument],
-  ])('is what docs/%s says', (name, generate) => {
+  ])('matches docs/%s', (name, generate) => {
     const file = path.join(__dirname, '..', '..', 'docs', name);
     const document = generate();
     if (process.env['UPDATE_GOLDEN'] === '1') fs.writeFileSync(file, document);
@@ -263,7 +263,7 @@ test('printConfig() shows every value with its source', () => {
   }
 });
 
-test('nearest() finds a near name and gives up on a far one', () => {
+test('nearest() suggests a similar name, but not a dissimilar one', () => {
   expect(editDistance('ab', 'ba')).toBe(1);
   expect(editDistance('kitten', 'sitting')).toBe(3);
   expect(nearest('--jion', ['--join', '--zone'])).toBe('--join');

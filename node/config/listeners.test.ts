@@ -53,6 +53,6 @@ test.each([
     '--client-listeners a=9094,b=9094',
     'Invalid clientListeners "b=9094": the port of listener a is the same',
   ],
-])('%s is refused', (line, problem) => {
+])('%s is rejected', (line, problem) => {
   expect(problems(line)).toEqual([expect.stringContaining(problem)]);
 });

@@ -37,7 +37,7 @@ describe('write path', () => {
     }
   });
 
-  test('a repeat of an acknowledged batch is acknowledged at its offset again, also by later leaders', async () => {
+  test('a retry of an acknowledged batch is acknowledged at its offset again, also by later leaders', async () => {
     const scenario = await Scenario.start({ maxSegmentEntries: 4 });
     const offsets = await scenario.write(10);
     expect(offsets).toEqual([0, 1, 2, 3, 4, 5, 6, 7, 8, 9]);
@@ -47,7 +47,7 @@ describe('write path', () => {
     expect(repeat.offset).toBe(9);
   });
 
-  test('a roll moves leadership to another node, and its segments are whole on every member', async () => {
+  test('a rollover moves leadership to another node, and its segments are whole on every member', async () => {
     const scenario = await Scenario.start({ maxSegmentEntries: 5 });
     await scenario.write(32);
     await scenario.cluster.run(2000);
@@ -67,7 +67,7 @@ describe('write path', () => {
   });
 });
 
-describe('copies', () => {
+describe('replicas', () => {
   test('S2: are planned by a later pass when the metadata leader is deposed in the middle of one', async () => {
     const scenario = await Scenario.start({ nodeCount: 4, maxSegmentEntries: 3 });
     await scenario.write(10);
@@ -97,7 +97,7 @@ describe('copies', () => {
 });
 
 describe('limits', () => {
-  test('a cluster with as many segments as it may have closes none: they grow on, and nobody is recovered', async () => {
+  test('at the segment limit, open segments keep growing, and no recovery starts', async () => {
     const scenario = await Scenario.start({ maxSegmentEntries: 5 });
     const first = scenario.segment();
     for (const { parts } of scenario.cluster.machines) {
@@ -117,7 +117,7 @@ describe('limits', () => {
 });
 
 describe('topics', () => {
-  test('what can never be is refused at once, whether or not there are places for it now', async () => {
+  test('an impossible topic is rejected at once, even while nodes are down', async () => {
     const scenario = await Scenario.start({});
     const { controller } = scenario.metadataLeader().parts!;
     for (const follower of scenario.followers()) scenario.cluster.kill(follower);
@@ -128,7 +128,7 @@ describe('topics', () => {
 });
 
 describe('failover', () => {
-  test('W1, R1-R6: a killed leader is replaced; it comes back as a member and leads nothing old', async () => {
+  test('W1, R1-R6: a killed leader is replaced; it comes back as a member and leads none of its old segments', async () => {
     const scenario = await Scenario.start({});
     await scenario.write(10);
     const first = scenario.segment();
@@ -147,7 +147,7 @@ describe('failover', () => {
     }
   });
 
-  test('a leader that is cut off stops acknowledging by itself, and what it wrote alone is not read', async () => {
+  test('a leader that is cut off stops acknowledging, and its unreplicated writes are not read', async () => {
     const scenario = await Scenario.start({});
     await scenario.write(5);
     const leader = scenario.leader();
@@ -229,7 +229,7 @@ describe('failover', () => {
     },
   );
 
-  test('all nodes killed at once come back with everything', async () => {
+  test('no record is lost when all nodes are killed at once', async () => {
     const scenario = await Scenario.start({ maxSegmentEntries: 7 });
     await scenario.write(20);
     for (const machine of scenario.cluster.machines) scenario.cluster.crash(machine);
@@ -246,7 +246,7 @@ describe('failover', () => {
 });
 
 describe('disks and nodes', () => {
-  test('I1, I3: an emptied disk is refused; once declared lost its segments are copied again', async () => {
+  test('I1, I3: an emptied disk is rejected; once declared lost its segments are copied again', async () => {
     const scenario = await Scenario.start({ maxSegmentEntries: 5 });
     await scenario.write(23);
     const victim = scenario.followers()[0]!;
@@ -290,7 +290,7 @@ describe('disks and nodes', () => {
     expect(ensemble).not.toContain(member.nodeId);
   });
 
-  test('S3: a deleted topic is gone from every disk; what the metadata does not know stays', async () => {
+  test('S3: a deleted topic is gone from every disk; replicas unknown to the metadata stay', async () => {
     const scenario = await Scenario.start({ maxSegmentEntries: 5 });
     await scenario.write(12);
     await scenario.cluster.run(500);

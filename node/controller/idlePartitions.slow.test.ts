@@ -21,7 +21,7 @@ async function changeLeader(scenario: Scenario, round: number): Promise<void> {
   await cluster.runUntil(() => cluster.machines.every((machine) => machine.isServing), 20_000);
 }
 
-test('empty segments go, and producers are still known', async () => {
+test('empty segments are removed, and producers are still known', async () => {
   const scenario = await Scenario.start({});
   const { cluster } = scenario;
   const segments = (): SegmentRecord[] => scenario.segments(scenario.metadataLeader());

@@ -27,7 +27,7 @@ function statusOf(peers: readonly [number, number, boolean][]): RaftStatus {
   };
 }
 
-test('heirOf() names the voter that is alive and has the most', () => {
+test('heirOf() picks the live voter with the longest log', () => {
   const peers: [number, number, boolean][] = [
     [2, 7, true],
     [3, 8, true],
@@ -52,7 +52,7 @@ function placed(number: number): Member {
   return { id: serverId(nodeId(number), diskId), address: `node-${number}:6000` };
 }
 
-test('a lost voter is removed before its place is filled, so that a majority of those who live is enough', () => {
+test('a lost voter is removed before it is replaced, so a majority of live voters suffices', () => {
   const { state } = new TestCluster(4).ok({
     type: 'MarkDiskLost',
     diskId: place(2).diskId,
@@ -113,19 +113,19 @@ describe('with fewer voters wanted, nextMembershipChange()', () => {
     return numbers.find((number) => placed(number).id === change.id);
   }
 
-  test('demotes the last one of those that are up, and nobody when there are as many as wanted', () => {
+  test('demotes the last live voter, and none at the desired count', () => {
     expect(next({ answered: [1, 3, 4, 5] })).toBe(LAST);
     expect(next({ answered: [1, 3, 4, 5] }, 5)).toBeNull();
   });
 
-  test('rather demotes one that is down, that has not answered this leader, or that is behind', () => {
+  test('prefers to demote a voter that is down, unresponsive or lagging', () => {
     expect(next({ answered: [1, 3, 4, 5], alive: [2, 3, 4, 5] })).toBe(FIRST);
     expect(next({ answered: [3, 4, 5] })).toBe(FIRST);
     expect(next({ answered: [1, 3, 4, 5], behind: [3] })).toBe(3);
     expect(next({ answered: [1, 3] })).toBe(4);
   });
 
-  test('demotes nobody while those that are known to be up would be no majority of the rest', () => {
+  test('demotes no voter if the live ones would not be a majority of the rest', () => {
     expect(next({ answered: [3] })).toBeNull();
   });
 });

@@ -30,14 +30,14 @@ function calm() {
 }
 
 describe('PassTimer', () => {
-  test('passes half as often in a calm cluster, and not at all once it is stopped', () => {
+  test('fires half as often in an idle cluster, and never once stopped', () => {
     const { timer, passesIn } = calm();
     expect(passesIn(1000)).toBe(5);
     timer.stop();
     expect(passesIn(1000)).toBe(0);
   });
 
-  test('is quick for a while after a change of the metadata', () => {
+  test('uses the short interval for a while after a change of the metadata', () => {
     const { world, passesIn } = calm();
     Object.assign(world, { lastIndex: 5, lastApplied: 5 });
     expect([passesIn(200), passesIn(CALM_AFTER_MS), passesIn(1000)]).toEqual([1, 20, 5]);
@@ -47,7 +47,7 @@ describe('PassTimer', () => {
     ['a change is not applied', { lastIndex: 5 }],
     ['a session nears its end', { leftMs: 399 }],
     ['a recovery is under way', { isBusy: true }],
-  ])('is quick as long as %s', (_, change) => {
+  ])('uses the short interval as long as %s', (_, change) => {
     const { world, passesIn } = calm();
     Object.assign(world, change);
     expect([passesIn(200), passesIn(5000)]).toEqual([1, 50]);

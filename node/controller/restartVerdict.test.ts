@@ -83,7 +83,7 @@ describe('restartVerdict()', () => {
     expect(verdictOf(view, 2)).toEqual({ isAllowed: true, epoch: 7, message: '' });
   });
 
-  test('MetadataQuorum: a voter on a lost disk is none', () => {
+  test('MetadataQuorum: a voter on a lost disk does not count', () => {
     const voters = [place(1), place(2), place(3, 1)].map((at) => serverId(at.nodeId, at.diskId));
     const view = viewOf(clusterOfThree().state, { voters });
     expect(outcomes(view)).toEqual(['MetadataQuorum', 'MetadataQuorum', '']);
@@ -103,14 +103,14 @@ describe('restartVerdict()', () => {
     expect(outcomes(viewOf(state))).toEqual(['SegmentQuorum', 'SegmentQuorum', '']);
   });
 
-  test('SegmentQuorum: a damaged copy is none', () => {
+  test('SegmentQuorum: a damaged replica does not count', () => {
     const view = viewOf(clusterOfThree().state, {
       members: { 3: { damagedSegmentIds: [segmentId(2)] } },
     });
     expect(outcomes(view)).toEqual(['SegmentQuorum', 'SegmentQuorum', '']);
   });
 
-  test('LastWholeCopy: of a sealed segment of which the other copies are damaged', () => {
+  test('LastWholeCopy: of a sealed segment of which the other replicas are damaged', () => {
     const damagedSegmentIds = [segmentId(1)];
     const members = { 2: { damagedSegmentIds }, 3: { damagedSegmentIds } };
     expect(outcomes(viewOf(clusterOfThree().state, { members }))).toEqual([
@@ -158,7 +158,7 @@ describe('restartVerdict()', () => {
     expect(found).toEqual([no, no, no, no, expect.stringContaining('is already down')]);
   });
 
-  test('without redundancy that was asked for, a restart is allowed and says what it costs', () => {
+  test('if no redundancy was configured, allows a restart and reports its cost', () => {
     const single = { ...createTopic('s', plan(1, 1)), replication: { replicas: 1, ackQuorum: 1 } };
     const alone = viewOf(new TestCluster(1).ok(single).state);
     expect(outcomes(alone)).toEqual([expect.stringContaining('nothing is served')]);

@@ -9,7 +9,7 @@ import { SimBinaryClient } from '../sim/simBinaryClient.ts';
 import { clientAddressOf } from '../sim/simClients.ts';
 import { SecuredNode } from '../testing/securedNode.ts';
 
-test('ConnectionLimit counts every refusal and logs one line for many', () => {
+test('ConnectionLimit counts every rejection and logs one line for many', () => {
   const clock = new ManualClock();
   const lines: unknown[] = [];
   let count = 0;

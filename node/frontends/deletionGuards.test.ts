@@ -99,7 +99,7 @@ test('a remote log that is in use is not dropped', async () => {
   expect(await world.read(topic)).toHaveLength(9);
 });
 
-test("a cluster adopts no stranger's objects, and a late check does not undo a claim", async () => {
+test("a cluster adopts no unrelated cluster's objects, and a late check undoes no claim", async () => {
   const world = await LossyCluster.of(1);
   expect([
     await world.propose({ type: 'AdoptAncestor', clusterId: 'f'.repeat(32) }),

@@ -97,7 +97,7 @@ test.each(LISTENERS)('Kafka clients of %s get its addresses', async (_name, addr
   }
 });
 
-test('a node that starts keeps what it was told, and forgets listeners that it no longer has', async () => {
+test('a restarted node keeps its assigned addresses, and drops removed listeners', async () => {
   const machine = cluster.machines[2]!;
   const { metadata } = machine.parts!;
   const stored = () => metadata.state.listenerAddresses.get(machine.nodeId);

@@ -65,7 +65,7 @@ test.each([
   ]);
 });
 
-test('another order or path is no difference', () => {
+test('another order or path does not count as a difference', () => {
   const facts = factsOf('--super-users=a,b', `--super-users=b,a ${OWN}tlsClientCaFile=copy`);
   expect(settingsDiffer(facts)).toEqual([]);
 });

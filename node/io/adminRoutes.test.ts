@@ -103,7 +103,7 @@ async function ask(method: string, path: string, body?: string, type = 'applicat
   return [response.status, await response.json()];
 }
 
-test('requests reach what answers them', async () => {
+test('requests are routed to their handlers', async () => {
   expect(await ask('GET', '/node')).toEqual([200, { what: 'node' }]);
   expect(await ask('GET', '/nodes/3/can-restart')).toEqual([200, { what: 'canRestart' }]);
   expect(await ask('POST', '/drain')).toEqual([200, { what: 'drain' }]);
@@ -123,7 +123,7 @@ test('requests reach what answers them', async () => {
   ]);
 });
 
-test('refusals have a status and a reason', async () => {
+test('rejections have a status and a reason', async () => {
   expect(await ask('GET', '/cluster')).toEqual([
     503,
     { code: 'METADATA_UNAVAILABLE', reason: 'NoLeader', message: 'nobody' },
@@ -147,7 +147,7 @@ test.each([
   expect(asked).toEqual([]);
 });
 
-test('a body of another type is as none', async () => {
+test('a body of another content type is ignored', async () => {
   await ask('POST', '/leadership', '{"to":2,"epoch":7}', 'text/plain');
   expect(asked).toEqual([['moveLeadership', undefined]]);
 });

@@ -61,14 +61,14 @@ describe('the embedded engine', () => {
     [{ dir: 'data' }, 'Unknown option "dir" of openStore(): it takes directory, sync, logger'],
     [{ directory: 'data', sync: false }, 'must be one of "always", "none", not false'],
     [{ directory: 'data', logger: () => 0 }, 'an object with a function log('],
-  ])('refuses %j', async (options, message) => {
+  ])('rejects %j', async (options, message) => {
     await expect(openStore(options as never)).rejects.toMatchObject({
       code: 'INVALID_CONFIG',
       message: expect.stringContaining(message),
     });
   });
 
-  test('has everything that was confirmed to a process that is killed, and its lock is free', async () => {
+  test('keeps all acknowledged records when its process is killed, and releases the lock', async () => {
     const file = path.join(folder, 'writer.mts');
     writeFileSync(
       file,

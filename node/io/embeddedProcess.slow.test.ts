@@ -38,7 +38,7 @@ function run(source: string, wrapper: string[] = []): string {
 }
 
 testOnLinux(
-  'the lock outlasts a copy of the directory, also for those who cannot see its owner',
+  'the lock outlasts a copy of the directory, also for processes that cannot see its owner',
   () => {
     const printed = run(`
     fs.cpSync('data', 'copy', { recursive: true });

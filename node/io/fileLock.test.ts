@@ -101,7 +101,7 @@ describe('the lock of a data directory', () => {
     expect(disk.open('LOCK').sizeBytes()).toBe(0);
   });
 
-  test('tells a lock file that is not one', () => {
+  test('reports an invalid lock file', () => {
     fs.writeFileSync(`${root}/LOCK`, 'x'.repeat(5000));
     expect(() => new RealDisk(root).lock('LOCK')).toThrow(
       expect.objectContaining({ code: 'DISK_FAILED' }),

@@ -98,7 +98,7 @@ async function get(path: string): Promise<{ status: number; body: unknown }> {
 }
 
 describe('the http port', () => {
-  test('answers health questions with reasons', async () => {
+  test('responds to health checks with reasons', async () => {
     expect(await get('/livez')).toEqual({ status: 200, body: { status: 'ok', reasons: [] } });
     const reasons = ['The node has not registered with the metadata leader yet'];
     ready = () => ({ isOk: false, reasons });
@@ -106,7 +106,7 @@ describe('the http port', () => {
     expect((await get('/livez')).status).toBe(200);
   });
 
-  test('answers in JSON to what it does not know and to what breaks', async () => {
+  test('responds in JSON to unknown routes and internal errors', async () => {
     expect(await get('/nothing')).toEqual({
       status: 404,
       body: { status: 'error', message: 'There is no GET /nothing here' },
@@ -120,7 +120,7 @@ describe('the http port', () => {
     expect((await get('/%zz')).status).toBeLessThan(500);
   });
 
-  test('says what it is to who speaks another protocol', async () => {
+  test('identifies itself to a client of another protocol', async () => {
     const socket = net.connect(server.port, '127.0.0.1');
     socket.write(encodeTextCommand({ type: 'METRICS' }));
     const said: Buffer[] = [];
@@ -148,14 +148,14 @@ describe('the http port', () => {
     expect(await response.text()).toContain('\nwalrus_raft_term 3\n');
   });
 
-  test('refuses a port in use', async () => {
+  test('rejects a port in use', async () => {
     const { port } = server;
     await expect(
       startHttpServer({ host: '127.0.0.1', port, health, registry, logger: SILENT }),
     ).rejects.toMatchObject({ code: 'ADDRESS_IN_USE' });
   });
 
-  test('close() lets a request under way finish and does not wait for idle connections', async () => {
+  test('close() lets a request in flight finish and does not wait for idle connections', async () => {
     const idle = net.connect(server.port, '127.0.0.1');
     await once(idle, 'connect');
     const agent = new http.Agent({ keepAlive: true });
@@ -184,7 +184,7 @@ describe('the http port', () => {
 });
 
 describe('the metrics', () => {
-  test('count and time what they are told', async () => {
+  test('record counts and durations', async () => {
     const metrics = new PrometheusMetrics(registry);
     metrics.appended(10, 1000);
     metrics.appended(1, 100);
@@ -221,7 +221,7 @@ describe('the metrics', () => {
     }
   });
 
-  test('ask for the gauges once a scrape, and show none while the node is not up', async () => {
+  test('read the gauges once per scrape, and show none until the node is up', async () => {
     let asked = 0;
     let snapshot: MetricsSnapshot | null = SNAPSHOT;
     registerGauges(registry, () => {

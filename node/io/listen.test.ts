@@ -26,7 +26,7 @@ const hasIpv6 = Object.values(os.networkInterfaces()).some((addresses) =>
 );
 
 describe('listen()', () => {
-  test('on :: takes connections by IPv4, and by IPv6 where there is one', async () => {
+  test('on :: accepts connections by IPv4, and by IPv6 where there is one', async () => {
     const server = create();
     await listen(server, { host: '::', port: 0 });
     for (const host of hasIpv6 ? ['127.0.0.1', '::1'] : ['127.0.0.1']) {
@@ -52,7 +52,7 @@ describe('listen()', () => {
     expect(server.listening).toBe(true);
   });
 
-  test('says which port another process has', async () => {
+  test('names a port that is in use', async () => {
     const first = create();
     await listen(first, { host: '127.0.0.1', port: 0 });
     const port = portOf(first);

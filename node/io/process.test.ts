@@ -100,7 +100,7 @@ describe('ConsoleLogger', () => {
     expect([lines[0], lines[2], lines.length]).toEqual(['earlier', '', 3]);
   });
 
-  test('refuses a log file that it cannot open', () => {
+  test('rejects a log file that it cannot open', () => {
     expect(() => new ConsoleLogger({ level: 'info', file: '/absent/node.log' })).toThrow(
       expect.objectContaining({ code: 'INVALID_CONFIG' }),
     );

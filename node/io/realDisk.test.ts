@@ -43,16 +43,16 @@ test('RealDisk works on a mount where another user owns even new files', () => {
   expect(() => disk.create('file')).toThrow('EEXIST');
 });
 
-describe('RealDisk in a directory that cannot be one', () => {
+describe('RealDisk with an unusable directory', () => {
   test.each(['file', 'file/below', '/proc/absent/below', `/${'x'.repeat(300)}`])(
-    'refuses %s as INVALID_CONFIG, and comes back',
+    'rejects %s as INVALID_CONFIG, without hanging',
     (directory) => {
       fs.writeFileSync(path.join(root, 'file'), '');
       expect(codeOf(() => new RealDisk(path.resolve(root, directory)))).toBe('INVALID_CONFIG');
     },
   );
 
-  test('refuses one that it may not write to', () => {
+  test('rejects one that it may not write to', () => {
     const denied = Object.assign(new Error('EACCES: permission denied'), { code: 'EACCES' });
     jest.spyOn(fs, 'accessSync').mockImplementation(() => {
       throw denied;
@@ -82,7 +82,7 @@ describe('RealDisk files', () => {
     again.close();
   });
 
-  test('create() refuses a file that exists, open() one that does not', () => {
+  test('create() rejects a file that exists, open() one that does not', () => {
     disk.create('a').close();
     expect(codeOf(() => disk.create('a'))).toBe('DISK_FAILED');
     expect(codeOf(() => disk.open('b'))).toBe('DISK_FAILED');
@@ -103,7 +103,7 @@ describe('RealDisk files', () => {
     file.close();
   });
 
-  test('close() during a sync and a read keeps the descriptor until both are back', async () => {
+  test('close() during a sync and a read keeps the descriptor until both complete', async () => {
     const close = jest.spyOn(fs, 'closeSync');
     const file = disk.create('a');
     file.write(new Uint8Array([7]), 0);
@@ -120,7 +120,7 @@ describe('RealDisk files', () => {
 
   const full = Object.assign(new Error('ENOSPC: no space left on device'), { code: 'ENOSPC' });
 
-  test('the rest of a short write tells what is wrong', () => {
+  test('continuing a short write surfaces its error', () => {
     const file = disk.create('a');
     const write = jest.spyOn(fs, 'writeSync').mockReturnValueOnce(3).mockReturnValueOnce(0);
     expect(() => file.write(new Uint8Array(5), 0)).toThrow('only 3 of 5 bytes were written');

@@ -19,7 +19,7 @@ test('the file has no name, and keeps its bytes until it is cleared', async () =
   await file.clear();
 });
 
-test('a file that could not be created is tried again after it is cleared', async () => {
+test('a file that could not be created is retried after it is cleared', async () => {
   const file = new RealScratchFile(path.join(directory, 'late', 'spill'));
   await expect(file.write([Uint8Array.of(1)], 0)).rejects.toMatchObject({ code: 'DISK_FAILED' });
   await file.clear();

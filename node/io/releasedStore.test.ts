@@ -13,7 +13,7 @@ const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'walrus-released-'));
 
 afterAll(() => fs.rmSync(directory, { recursive: true }));
 
-test('a store of release 0.7.0 opens whole, and takes new records', async () => {
+test('a store of release 0.7.0 opens whole, and accepts new records', async () => {
   const archive = fs.readFileSync('node/io/testdata/store-0.7.0.json.br');
   for (const [name, bytes] of unpackArchive(archive)) {
     const file = path.join(directory, name);

@@ -113,7 +113,7 @@ for (const sharesBuffer of [true, false]) {
       }
     });
 
-    test('writeLast() keeps the order, also of what the system does not take at once', async () => {
+    test('writeLast() keeps the order, also after a partial write', async () => {
       const large = new Uint8Array(20_000_000).map((_byte, i) => i % 251);
       const a = encodeUtf8('a');
       const b = encodeUtf8('b');
@@ -148,7 +148,7 @@ for (const sharesBuffer of [true, false]) {
       expect(Buffer.compare(recorder.bytes, concatBytes([a, b, c, large, a]))).toBe(0);
     });
 
-    test('close() ends every stream, destroys those that hang, and takes no new ones', async () => {
+    test('close() ends every stream, destroys those that hang, and accepts no new ones', async () => {
       const owned = new TcpNetwork({ sharesBuffer });
       const accepted = new Recorder();
       const address = await listen(owned, () => accepted);
@@ -171,7 +171,7 @@ for (const sharesBuffer of [true, false]) {
       expect(error.code).toBe('ECONNREFUSED');
     });
 
-    test('pause() holds the sender back and resume() goes on without loss', async () => {
+    test('pause() applies backpressure, and resume() continues without loss', async () => {
       const received = new Recorder();
       let serverSide: ByteStream | undefined;
       const address = await listen(network, (stream) => {
@@ -204,7 +204,7 @@ for (const sharesBuffer of [true, false]) {
       expect(received.bytes[total - 1]).toBe(31);
     });
 
-    test('half a connection closed by the client still gets its replies', async () => {
+    test('a connection that the client has half-closed still gets its replies', async () => {
       const address = await listen(network, (stream) => ({
         ...echo(stream),
         onEnd: () => {
@@ -222,7 +222,7 @@ for (const sharesBuffer of [true, false]) {
       expect(text).toBe('early,late');
     });
 
-    test('a reply before end() arrives although the client goes on sending', async () => {
+    test('a reply before end() arrives although the client continues sending', async () => {
       let calls = 0;
       const server = new Recorder();
       const address = await listen(network, (stream) => {
@@ -243,7 +243,7 @@ for (const sharesBuffer of [true, false]) {
       expect([calls, server.events]).toEqual([1, ['close']]);
     });
 
-    test('a reset is told once, with its reason', async () => {
+    test('a reset is reported once, with its reason', async () => {
       const server = new Recorder();
       const address = await listen(network, () => server);
       const socket = net.connect(parseAddress(address)!.port);
@@ -343,7 +343,7 @@ describe('TcpNetwork', () => {
     await client.until(() => client.events.includes('drain'));
   });
 
-  test('small writes lose nothing when the system takes a part of one, or none', async () => {
+  test('small writes lose nothing when the kernel accepts only a part, or nothing', async () => {
     const received = new Recorder();
     const accepted = Promise.withResolvers<ByteStream>();
     const address = await listen(network, (stream) => {
@@ -378,7 +378,7 @@ describe('TcpNetwork', () => {
     expect(Buffer.compare(server.bytes, sent)).toBe(0);
   });
 
-  test('says when written bytes may change, and not before they have left', async () => {
+  test('releases written buffers only after they are sent', async () => {
     const server = new Recorder();
     const client = new Recorder();
     const address = await listen(network, () => server);
@@ -403,7 +403,7 @@ describe('TcpNetwork', () => {
     expect(isAsWritten).toBe(true);
   });
 
-  test('does not say so of bytes that never left', async () => {
+  test('does not release buffers that were never sent', async () => {
     const server = new Recorder();
     const client = new Recorder();
     const address = await listen(network, () => server);
@@ -418,7 +418,7 @@ describe('TcpNetwork', () => {
     expect(isReleased).toBe(false);
   });
 
-  test('tells of a port in use, a host that is not ours, and nobody listening', async () => {
+  test('reports a port in use, a non-local host, and a refused connection', async () => {
     const address = await listen(network, echo);
     const { port } = parseAddress(address)!;
     await expect(network.listen('127.0.0.1', port, echo)).rejects.toMatchObject({
@@ -440,7 +440,7 @@ describe('TcpNetwork', () => {
     ]);
   });
 
-  test('gives up a connect after its time-out', async () => {
+  test('gives up a connect after its timeout', async () => {
     // A listener whose backlog is full does not answer; an address of TEST-NET may do so, or be
     // unreachable.
     const impatient = new TcpNetwork({ connectTimeoutMs: 20 });
@@ -451,7 +451,7 @@ describe('TcpNetwork', () => {
     expect(client.events[0]).toMatch(/no response within 20 ms|ENETUNREACH|EHOSTUNREACH|ECONN/);
   });
 
-  test('refuses an address that is none, not synchronously', async () => {
+  test('rejects an invalid address asynchronously', async () => {
     const client = new Recorder();
     const stream = connect(network, 'nonsense', client);
     stream.write(encodeUtf8('x'));

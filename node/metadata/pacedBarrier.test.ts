@@ -21,7 +21,7 @@ function start() {
 }
 
 describe('PacedBarrier', () => {
-  test('lets whoever comes alone begin at once, and has the others share the next one', async () => {
+  test("starts a lone caller's barrier at once, and later callers share the next one", async () => {
     const { clock, begunMs, paced } = start();
     const startMs = clock.monotonicMs();
     await paced.wait();
@@ -31,7 +31,7 @@ describe('PacedBarrier', () => {
     expect(begunMs.map((atMs) => atMs - startMs)).toEqual([0, INTERVAL_MS]);
   });
 
-  test('gives none of the barriers that began before it was asked', async () => {
+  test('never returns a barrier that began before the call', async () => {
     const { clock, begunMs, paced } = start();
     void paced.wait();
     const first = paced.wait();

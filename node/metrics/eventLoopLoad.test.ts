@@ -39,7 +39,7 @@ test.each<[string, Phase[]]>([
   ['a burst', [{ busy: 0.3 }, { seconds: 45, busy: 1 }]],
   ['load that has ended', [{ busy: 1 }, { seconds: 10, busy: 0.1 }]],
   ['a hot partition that fits', [{ busy: 0.8, hot: 'orders/3' }]],
-])('%s is no saturation', (_name, phases) => {
+])('%s does not count as saturation', (_name, phases) => {
   expect(advice(phases)).toBeUndefined();
 });
 

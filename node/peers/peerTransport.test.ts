@@ -93,7 +93,7 @@ describe('StreamPeerTransport over a network in memory', () => {
     expect(clock.timerCount).toBe(0);
   });
 
-  test('lets nothing wait behind a large message: that has a connection of its own', async () => {
+  test('sends a large message on a separate connection, so that it blocks nothing', async () => {
     const { clock, network, a, b } = await pair();
     say(a, b, 'small');
     a.transport.send(b.address, [new Uint8Array(LARGE_MESSAGE_BYTES)]);
@@ -103,7 +103,7 @@ describe('StreamPeerTransport over a network in memory', () => {
     expect([network.connectCount, b.transport.connectionCount()]).toEqual([2, 2]);
   });
 
-  test('takes a message that is larger than its queue, when that is half empty', async () => {
+  test('accepts a message that is larger than its queue, when that is half empty', async () => {
     const { clock, a, b } = await pair({ maxQueueBytes: 1000 });
     expect(say(a, b, 'x'.repeat(5000))).toBe(true);
     expect(say(a, b, 'behind it')).toBe(false);
@@ -111,7 +111,7 @@ describe('StreamPeerTransport over a network in memory', () => {
     expect(b.received).toHaveLength(1);
   });
 
-  test('loses what was under way at a reset and continues automatically', async () => {
+  test('loses messages in flight at a reset and continues automatically', async () => {
     const { clock, network, a, b } = await pair();
     for (let round = 0; round < 50; round += 1) {
       say(a, b, `before ${round}`);
@@ -131,7 +131,7 @@ describe('StreamPeerTransport over a network in memory', () => {
     expect(b.transport.connectionCount()).toBe(1);
   });
 
-  test('rests between attempts, drops what waited, and comes back when the peer says hello', async () => {
+  test("backs off between attempts, drops queued messages, and reconnects on the peer's hello", async () => {
     const { clock, network, a, b } = await pair();
     await b.transport.stop();
     for (let i = 0; i < 200; i += 1) {
@@ -151,7 +151,7 @@ describe('StreamPeerTransport over a network in memory', () => {
     expect(a.transport.problemOf(b.address)).toBeNull();
   });
 
-  test('bounds what waits for one peer, and no other', async () => {
+  test("bounds each peer's queue separately", async () => {
     let dropped = 0;
     const { clock, network, a, b } = await pair({
       maxQueueBytes: 1000,
@@ -239,7 +239,7 @@ describe('StreamPeerTransport over a network in memory', () => {
     expect(successor.received).toContain('1 node1:6000 reply');
   });
 
-  test('keeps the connection to a peer after both had nothing to say', async () => {
+  test('keeps a connection that was idle in both directions', async () => {
     const { clock, a, b } = await pair();
     for (let i = 0; i < 10; i += 1) {
       say(a, b, 'ping');
@@ -258,7 +258,7 @@ describe('StreamPeerTransport over a network in memory', () => {
     expect(b.received.filter((message) => message.endsWith('AAA'))).toHaveLength(1);
   });
 
-  test('two clusters refuse each other, both say why, and only once', async () => {
+  test('two clusters reject each other, both say why, and only once', async () => {
     const { clock, network, a, b } = await pair({}, [CLUSTER, OTHER_CLUSTER]);
     for (let i = 0; i < 300; i += 1) {
       say(a, b, 'x');
@@ -290,7 +290,7 @@ describe('StreamPeerTransport over a network in memory', () => {
     expect([a.received, b.received]).toEqual([['2 node2:6000 y'], ['1 node1:6000 x']]);
   });
 
-  test('another version, a stranger, a damaged frame and a giant are refused', async () => {
+  test('rejects another version, another protocol, a damaged frame and an oversized one', async () => {
     const { clock, network, a, b } = await pair({ maxMessageBytes: 1000 });
     const answers: string[] = [];
     const greet = (...frames: Uint8Array[]): void => {
@@ -331,7 +331,7 @@ describe('StreamPeerTransport over a network in memory', () => {
     expect(() => say(a, b, 'x'.repeat(1000))).toThrow('A message between nodes has at most 1000');
   });
 
-  test('a connection without a hello, and a listener without an answer, are given up', async () => {
+  test('times out a connection without a hello, and a listener that does not respond', async () => {
     const { clock, network, a, b } = await pair();
     let closed = 0;
     network.connect(b.address, {

@@ -9,7 +9,7 @@ import { runScript } from './testing/script.ts';
 
 const DIRECTORY = join(__dirname, 'testdata');
 
-describe('The story', () => {
+describe('The golden script', () => {
   const names = readdirSync(DIRECTORY).filter((name) => name.endsWith('.txt'));
 
   test.each(names)('%s', (name) => {

@@ -111,7 +111,7 @@ describe('encodeMessage() and decodeMessage()', () => {
     );
   });
 
-  test('refuse another version', () => {
+  test('reject another version', () => {
     const encoded = encodeMessage({ type: 'TimeoutNow', term: term(1) }, 'a:1').slice();
     encoded[0] = 2;
     expect(() => decodeMessage(encoded)).toThrow(/version 2: this build knows 1/);
@@ -125,7 +125,7 @@ describe('encodeMessage() and decodeMessage()', () => {
     expect(Math.min(accepted, refused)).toBeGreaterThan(fuzzCount() / 20);
   });
 
-  test('refuse a list that claims more entries than there are bytes', () => {
+  test('reject a list that claims more entries than there are bytes', () => {
     const message: Message = {
       type: 'AppendEntries',
       term: term(1),

@@ -200,7 +200,7 @@ describe('Elections (§5.2, §5.4.1)', () => {
     expect(timeouts.size).toBeGreaterThan(5);
   });
 
-  test('a server with a time-out between ticks 10 and 20 stands within 20 ticks, and asks again when not answered', () => {
+  test('a server with a timeout of 10 to 20 ticks campaigns within 20, and retries without responses', () => {
     const story = new Story();
     story.tick(1, 20);
     story.drop();
@@ -234,7 +234,7 @@ describe('Pre-vote and leases (thesis §9.6, §4.2.3)', () => {
     expect(story.raft(2)).toMatchObject({ currentTerm: 5, votedFor: idOf(3) });
   });
 
-  test('a pre-vote is no vote: any number may be given', () => {
+  test('a pre-vote is not a vote: any number may be granted', () => {
     const story = new Story();
     const preVote = { ...requestVote, isPreVote: true } as const;
     expect(story.receive(1, 2, preVote).hardState).toBeNull();
@@ -284,7 +284,7 @@ describe('Check-quorum (thesis §6.2)', () => {
     expect(story.raft(1).role).toBe('Leader');
   });
 
-  test('whoever answers each heartbeat is active at every moment, who does not is after an election timeout no more', () => {
+  test('a follower is active while it answers heartbeats, and inactive after an election timeout', () => {
     const story = new Story();
     story.elect(1);
     const areActive = (): readonly boolean[] =>
@@ -366,7 +366,7 @@ describe('Replication (§5.3)', () => {
     expect(story.raft(1).trail.lastTerm).toBe(3);
   });
 
-  test('messages in flight are bounded, and lost ones are found out by the next heartbeat', () => {
+  test('messages in flight are bounded, and lost ones are detected by the next heartbeat', () => {
     const story = new Story({ raftOptions: { inFlightMessagesMax: 4 } });
     story.elect(1);
     for (let i = 0; i < 20; i += 1) story.cluster.propose(idOf(1));
@@ -443,7 +443,7 @@ describe('Membership (thesis §4)', () => {
     expect(story.raft(4)).toMatchObject({ role: 'Learner', lastApplied: 3 });
   });
 
-  test('a learner neither votes in the count nor stands, and a promoted one does', () => {
+  test('a learner neither counts in votes nor campaigns until it is promoted', () => {
     const story = new Story({ voters: [1], others: [4] });
     story.run(1, { type: 'Campaign' });
     story.run(1, { type: 'ProposeMembership', change: addFour });
@@ -565,7 +565,7 @@ describe('Leadership transfer (thesis §3.10)', () => {
     expect(story.cluster.propose(idOf(1))?.proposed).not.toBeNull();
   });
 
-  test('learners and strangers are no targets', () => {
+  test('learners and non-members cannot be targets', () => {
     const story = new Story({ others: [4] });
     story.elect(1);
     const output = story.run(1, { type: 'TransferLeadership', to: idOf(4) });
@@ -583,7 +583,7 @@ describe('Snapshots (§7)', () => {
     return story;
   }
 
-  test('the log is compacted below a snapshot, but for some entries for those a little behind', () => {
+  test('the log is compacted below a snapshot, except some entries for lagging followers', () => {
     const { trail, snapshot } = compacted().raft(1);
     expect([trail.baseIndex, snapshot?.index, trail.lastIndex]).toEqual([10, 12, 12]);
   });
@@ -689,7 +689,7 @@ describe('Reads (§8, thesis §6.4)', () => {
     expect(answers(lonely.run(1, { type: 'ReadIndex', context: 1 }))).toEqual([null]);
   });
 
-  test('a leader that steps down tells its readers to ask again', () => {
+  test('a leader that steps down tells its readers to retry', () => {
     const story = new Story();
     story.elect(1);
     story.run(1, { type: 'ReadIndex', context: 1 });

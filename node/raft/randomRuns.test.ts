@@ -12,7 +12,7 @@ const STEPS = 1500;
 const RUNS = effort(30, 120);
 
 describe('A cluster under random faults', () => {
-  test('keeps every property, makes progress when they end, and gets somewhere', () => {
+  test('keeps every property, and makes progress once the faults end', () => {
     let committed = 0;
     for (const seed of testSeeds(RUNS)) {
       const { violation, commitIndex } = randomRun({ seed, steps: STEPS });
@@ -22,7 +22,7 @@ describe('A cluster under random faults', () => {
     expect(committed).toBeGreaterThan(RUNS * 20);
   });
 
-  test('does the same for the same seed', () => {
+  test('is deterministic for a seed', () => {
     expect(randomRun({ seed: 7, steps: STEPS })).toEqual(randomRun({ seed: 7, steps: STEPS }));
   });
 });

@@ -167,7 +167,7 @@ test('the store refills the segment with the producer snapshot, and the backup t
   expect(await expectToContinue(world, topic)).toEqual([]);
 });
 
-test('a store that is away blocks the loss, and an earlier backup counts when it is back', async () => {
+test('an unreachable store blocks accepting the loss, and an earlier backup counts when it is back', async () => {
   const world = await LossyCluster.of(3);
   const topic = await world.topic(TIERED, SINGLE);
   await world.fill(topic, 2);

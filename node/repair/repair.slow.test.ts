@@ -49,7 +49,7 @@ async function untilRepaired(scenario: Scenario, segment: SegmentRecord): Promis
   }
 }
 
-describe('a damaged copy of a sealed segment', () => {
+describe('a damaged replica of a sealed segment', () => {
   test('is found by the scrub, and rebuilt from another replica', async () => {
     const { scenario, segment } = await withSealed();
     const [victim] = membersOf(scenario, segment);
@@ -75,7 +75,7 @@ describe('a damaged copy of a sealed segment', () => {
     await untilRepaired(scenario, segment);
   });
 
-  test('waits, named, as long as no other replica can be read; the others know of it', async () => {
+  test('stays reported to all nodes while no other replica is readable', async () => {
     const { scenario, segment } = await withSealed();
     const machines = membersOf(scenario, segment);
     const [victim, second, third] = machines as [Machine, Machine, Machine];
@@ -97,7 +97,7 @@ describe('a damaged copy of a sealed segment', () => {
     expect([victim, second, third].every((machine) => machine.isServing)).toBe(true);
   });
 
-  test('whose checksums are right and whose digest is not is condemned, and copied from others only', async () => {
+  test('with valid checksums and a wrong digest is discarded, and rebuilt only from others', async () => {
     const { scenario, segment } = await withSealed();
     const [victim] = membersOf(scenario, segment) as [Machine];
     forgeBatch(victim, batchSpots(victim, segment.segmentId)[4]!);
@@ -108,7 +108,7 @@ describe('a damaged copy of a sealed segment', () => {
     await untilRepaired(scenario, segment);
   });
 
-  test('is put together from all copies when each is damaged in another place', async () => {
+  test('is put together from all replicas when each is damaged in another place', async () => {
     const { scenario, segment } = await withSealed();
     const machines = membersOf(scenario, segment);
     machines.forEach((machine, at) => {
@@ -138,8 +138,8 @@ describe('a damaged copy of a sealed segment', () => {
   });
 });
 
-describe('a damaged copy of an open segment', () => {
-  test('takes nothing more; the segment is rolled, and then it is rebuilt', async () => {
+describe('a damaged replica of an open segment', () => {
+  test('accepts no more appends; the segment is rolled, and then it is rebuilt', async () => {
     const scenario = await Scenario.start({});
     await scenario.write(15);
     await scenario.cluster.run(500);

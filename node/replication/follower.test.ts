@@ -16,7 +16,7 @@ function replicating(): Follower {
   return follower;
 }
 
-test('nothing is sent behind a large batch, and its answer may take longer', () => {
+test('nothing is sent behind a large batch, and its response may take longer', () => {
   const follower = replicating();
   follower.sent(offset(1), 1000, 0);
   expect([follower.hasRoom, follower.deadlineMs]).toEqual([true, PROBE_TIMEOUT.minMs]);
@@ -28,7 +28,7 @@ test('nothing is sent behind a large batch, and its answer may take longer', () 
   expect([follower.hasRoom, follower.isAwaitingLarge]).toEqual([true, false]);
 });
 
-test('a member is in trouble when it refuses, or leaves probes unanswered, until it stores again', () => {
+test('a member is unhealthy from a rejection or unanswered probes until it stores again', () => {
   const follower = replicating();
   expect(follower.trouble).toBeNull();
   follower.acknowledged(ackOf('UNAVAILABLE', 0), 0);

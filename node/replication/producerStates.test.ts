@@ -40,7 +40,7 @@ describe('check()', () => {
   });
 });
 
-test('decode() of encode() goes on exactly as the original', () => {
+test('decode() of encode() behaves exactly like the original', () => {
   const steps = fc.array(
     fc.record({ id: fc.nat(4), epochStep: fc.nat(1), count: fc.integer({ min: 1, max: 3 }) }),
   );

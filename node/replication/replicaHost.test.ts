@@ -37,7 +37,7 @@ function spareOf(epoch: number) {
 }
 
 describe('ReplicaHost.copy()', () => {
-  test('R5: a fresh disk goes on for a later recovery where an earlier one had stopped', () => {
+  test('R5: on a fresh disk, a later recovery resumes where an earlier one stopped', () => {
     const { host, world, segment } = spareOf(2);
     const first = { epoch: 1, batches: makeBatch(0), producerSnapshot: SNAPSHOT };
     expect(host.copy(segment.segmentId, first)).toBe(1);
@@ -50,7 +50,7 @@ describe('ReplicaHost.copy()', () => {
     expect([again.tail, again.fenceEpoch, again.token]).toEqual([offset(2), 2, token(1)]);
   });
 
-  test('R5, ADR 0102: once a later recovery has copied to a disk, it refuses an earlier one', () => {
+  test('R5, ADR 0102: once a later recovery has copied to a disk, it rejects an earlier one', () => {
     const { host, segment } = spareOf(2);
     const batches = makeBatch(0);
     host.copy(segment.segmentId, { epoch: 2, batches, producerSnapshot: SNAPSHOT });
@@ -59,7 +59,7 @@ describe('ReplicaHost.copy()', () => {
     ).toThrow('it is fenced with 2');
   });
 
-  test('S3: a piece that arrives after the deletion makes no replica again', () => {
+  test('S3: a piece that arrives after the deletion does not recreate the replica', () => {
     const { cluster, host, world, segment } = spareOf(1);
     const { segmentId } = segment;
     const { topicId } = cluster.state.topics.get('t')!;
@@ -80,7 +80,7 @@ describe('ReplicaHost.copy()', () => {
     isGone();
   });
 
-  test('a disk that the metadata does not name takes nothing', () => {
+  test('a disk that the metadata does not list accepts nothing', () => {
     const { cluster, host } = spareOf(1);
     cluster.ok(createTopic('u', plan(2, 1, 2, 3)));
     const { segmentId } = cluster.segment(2);
@@ -89,7 +89,7 @@ describe('ReplicaHost.copy()', () => {
     expect(() => host.copy(segmentId, piece)).toThrow('is not to be copied to this disk');
   });
 
-  test('ADR 0111: a copy that a fence made learns what its producers were before it', async () => {
+  test('ADR 0111: a replica created by a fence receives its initial producer snapshot', async () => {
     const { host, world, segment } = spareOf(1);
     const { segmentId } = segment;
     host.fence(segment, 1, () => undefined);
@@ -139,7 +139,7 @@ describe('ReplicaHost.producersAt()', () => {
     return { host: again, world, segment, reads };
   }
 
-  test('folds in slices, with turns between, once for all who ask', async () => {
+  test('computes the state in slices, yields between them, and shares it among callers', async () => {
     const { host, world, segment, reads } = restarted();
     const asked = [
       host.producersAt(segment, offset(COUNT)),
@@ -155,7 +155,7 @@ describe('ReplicaHost.producersAt()', () => {
     expect(reads).toHaveLength(COUNT);
   });
 
-  test('keeps what it folded up to a seal below the tail (S1)', async () => {
+  test('keeps the state computed up to a seal below the tail (S1)', async () => {
     const { host, segment, reads } = restarted();
     await host.producersAt(segment, offset(1));
     await host.producersAt(segment, offset(1));
@@ -191,7 +191,7 @@ describe('AppendReceiver.handleAppend()', () => {
     return { append, statuses, logged, replica, host, cluster, clock: world.clock };
   }
 
-  test('a disk that has too much to write is BUSY, not a gap to be filled at once', () => {
+  test('an overloaded disk responds BUSY, not with a gap that would be filled at once', () => {
     const { append, statuses, replica } = member();
     const overloaded = new WalrusError('OVERLOADED', 'too much waits for the disk');
     jest.spyOn(replica, 'append').mockImplementation(() => {
@@ -201,7 +201,7 @@ describe('AppendReceiver.handleAppend()', () => {
     expect(statuses).toEqual(['BUSY']);
   });
 
-  test('a batch that arrives damaged is UNAVAILABLE: to ask for it again at once would never end', () => {
+  test('a batch that arrives damaged gets UNAVAILABLE, to avoid an endless resend loop', () => {
     const { append, statuses, logged, replica } = member();
     const batch = makeBatch(0);
     batch[batch.length - 1]! ^= 1;

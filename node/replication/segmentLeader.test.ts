@@ -146,7 +146,7 @@ async function openMembers(): Promise<void> {
 }
 
 describe('append()', () => {
-  test('a batch leaves for the members before the own disk syncs it', async () => {
+  test('a batch is sent to the members before the local disk syncs it', async () => {
     await openMembers();
     const store = replica.append.bind(replica);
     let sentBeforeSync: number[] = [];
@@ -159,7 +159,7 @@ describe('append()', () => {
     expect(sentBeforeSync).toEqual([2, 3]);
   });
 
-  test('the bytes under way to members stay until the transport is done with all of them', async () => {
+  test('the bytes in flight to members stay until the transport is done with all of them', async () => {
     await openMembers();
     append();
     await scheduler.run(scheduler.nowMs + 1);
@@ -187,7 +187,7 @@ describe('append()', () => {
     ]);
   });
 
-  test('acknowledges at W durable copies, in order, whichever they are', async () => {
+  test('acknowledges at W durable replicas, in order, whichever they are', async () => {
     await openMembers();
     append();
     append();
@@ -200,7 +200,7 @@ describe('append()', () => {
     expect(answers).toEqual([100, 102]);
   });
 
-  test('counts two members without its own disk, but an answer about another session not', async () => {
+  test('counts two members without its own disk, but no response from another session', async () => {
     await openMembers();
     append();
     ack(2, { token: 'f'.repeat(32) });
@@ -210,7 +210,7 @@ describe('append()', () => {
     expect(answers).toEqual([100]);
   });
 
-  test('keeps to the ack level that was asked for', async () => {
+  test('honors the requested ack level', async () => {
     await openMembers();
     append('leader');
     append('all');
@@ -222,7 +222,7 @@ describe('append()', () => {
     expect(answers).toEqual([100, 102]);
   });
 
-  test('answers a repeat with its first offset, and only once that is committed', async () => {
+  test('acknowledges a duplicate with its original offset, once that is committed', async () => {
     await openMembers();
     append();
     append('quorum', 0);
@@ -233,7 +233,7 @@ describe('append()', () => {
     expect(replica.batches).toHaveLength(1);
   });
 
-  test('acknowledges nothing without its lease, and goes on when it is back', async () => {
+  test('acknowledges nothing without its lease, and continues when it is back', async () => {
     await openMembers();
     append();
     isLeaseHeld = false;
@@ -307,7 +307,7 @@ describe('members that lag', () => {
     expect(sent.map(({ to }) => to)).toContain(2);
   });
 
-  test('a busy member is asked again after longer and longer rests, whatever is still on its way', async () => {
+  test('a busy member is retried with a growing backoff, whatever is still in flight', async () => {
     await openMembers();
     append();
     await scheduler.run(scheduler.nowMs + 1);
@@ -349,8 +349,8 @@ describe('members that lag', () => {
   });
 });
 
-describe('the end', () => {
-  test('closing waits for what is under way, then freezes at the high watermark', async () => {
+describe('closing', () => {
+  test('closing waits for requests in flight, then freezes at the high watermark', async () => {
     await openMembers();
     append();
     let isDrained = false;
@@ -375,7 +375,7 @@ describe('the end', () => {
     await expect(end).rejects.toMatchObject({ code: 'SEGMENT_SEALED' });
   });
 
-  test('takes no batch more when it is as long as a segment can be', () => {
+  test('accepts no more batches at the maximum segment length', () => {
     Object.defineProperty(replica, 'tail', { value: offset(BASE + SEGMENT_ENTRIES_MAX) });
     append();
     expect(answers).toEqual(['SEGMENT_SEALED']);
@@ -394,7 +394,7 @@ describe('the end', () => {
     expect(answers).toEqual([100, 'SEGMENT_SEALED']);
   });
 
-  test('who wants all members hears of them, or that a seal has left it unknown', async () => {
+  test('acks=all succeeds once all members have the batch, and times out if a seal comes first', async () => {
     await openMembers();
     append('all');
     append('all');
@@ -411,7 +411,7 @@ describe('the end', () => {
     expect(answers).toEqual([100, 102, 'TIMED_OUT']);
   });
 
-  test('a close is over at once when all members have all', async () => {
+  test('a close completes at once when all members are caught up', async () => {
     await openMembers();
     append('all');
     let isDrained = false;
@@ -478,7 +478,7 @@ describe('a member that the last commit did not need', () => {
     ]);
   });
 
-  test('takes the place of a member that does not answer, and is then served first', async () => {
+  test('takes the place of a member that does not respond, and is then served first', async () => {
     append();
     replica.sync();
     await pass(HOLD_MS_MAX + 1);
@@ -631,7 +631,7 @@ describe('a leader with nothing unanswered', () => {
     expect(node.timerCount).toBe(0);
   });
 
-  test('asks again when the next append is not answered', async () => {
+  test('probes again when the next append is not answered', async () => {
     append();
     await pass(10);
     sent = [];
@@ -639,7 +639,7 @@ describe('a leader with nothing unanswered', () => {
     expect(new Set(sent.map(({ to }) => to))).toEqual(new Set([2, 3]));
   });
 
-  test('asks again when a member that has restarted does not answer', async () => {
+  test('probes again when a member that has restarted does not respond', async () => {
     ack(3, { status: 'RESTARTED' });
     sent = [];
     await pass(5 * LEADER_TIMER_MS);

@@ -40,7 +40,7 @@ function begin(): void {
 
 describe('readSound()', () => {
   test.each([[[]], [[40]], [[40, 7]], [[40, 7, 30]], [[0]]])(
-    'of a copy with damage in %j ends before the first one, though only the last is known',
+    'of a replica with damage in %j ends before the first damage, even if only the last is known',
     (damaged) => {
       for (const batch of damaged) damage(batch);
       const last = Math.max(...damaged);
@@ -53,7 +53,7 @@ describe('readSound()', () => {
     },
   );
 
-  test('of a copy that is deleted meanwhile says that it is gone', () => {
+  test('of a replica that is deleted meanwhile says that it is gone', () => {
     begin();
     world.engine.deleteReplica(segmentId(1));
     world.clock.run();

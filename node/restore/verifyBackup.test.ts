@@ -94,7 +94,7 @@ test('Quick: with every object removed that it ignores, a restore is complete', 
 test('Deep: with every object corrupted that it ignores, a restore is complete', () =>
   keepsItsPromise('Deep', flipped));
 
-test('a store that fails is neither intact nor damaged', async () => {
+test('a failing store is reported as neither intact nor damaged', async () => {
   const { intact } = await backedUp();
   const fail = () => Promise.reject(storeError('AccessDenied', 'denied'));
   const { verification } = await verify(intact, 'Quick', {
@@ -130,7 +130,7 @@ test("a restored cluster's backup needs the objects of its original", async () =
   ]);
 });
 
-test('a newer backup without its snapshot is not passed over silently', async () => {
+test('a newer backup without its snapshot is not skipped silently', async () => {
   const { world, topic } = await backedUp();
   await world.backUp();
   await world.fill(topic, 2);

@@ -165,7 +165,7 @@ describe('with access control on', () => {
   });
 
   test.each([...SERVED.values()])(
-    "Kafka's $name needs it, too",
+    "Kafka's $name requires authorization",
     async ({ name, api, versions }) => {
       const sample = KAFKA_SAMPLES[name];
       if (sample === undefined) throw new Error(`${name} needs a sample here`);
@@ -184,7 +184,7 @@ describe('with access control on', () => {
     },
   );
 
-  test.each(CALLS)('$name needs a user who may do it', async (call) => {
+  test.each(CALLS)('$name requires authorization', async (call) => {
     const expected = OPEN.includes(call.name) ? 'served' : 'NOT_AUTHORIZED';
     stage.allow('bob', needsOf(call));
     expect(await stage.outcome(stage.binary(), call)).toBe(expected);
@@ -201,7 +201,7 @@ describe('with access control on', () => {
     expect(await stage.outcome(stage.binary('root'), call)).toBe('served');
   });
 
-  test.each(TEXT_COMMANDS)('the text command %s needs it, too', async (word) => {
+  test.each(TEXT_COMMANDS)('the text command %s requires authorization', async (word) => {
     const rest = { METRICS: '', AUTH: ' ann right', PUT: ' orders x' }[word as string] ?? ' orders';
     const command = word + rest;
     const expected = word === 'AUTH' ? /^OK/ : /\(NOT_AUTHORIZED\)$/;
@@ -224,7 +224,7 @@ describe('with access control on', () => {
     }
   });
 
-  test('a password opens what its user may do, until the user is deleted', async () => {
+  test("a password grants its user's permissions until the user is deleted", async () => {
     stage.allow('ann', [{ operation: 'Describe', resource: 'topic', name: 'orders' }]);
     const call: AnyRequest = { name: 'DescribeTopic', request: SAMPLES.DescribeTopic };
     const client = stage.binary();
@@ -252,7 +252,7 @@ describe('with access control on', () => {
     },
   );
 
-  test('a password in the text protocol needs TLS, and guesses take turns', async () => {
+  test('a password in the text protocol needs TLS, and attempts are serialized', async () => {
     expect(await stage.wait(stage.text().ask('AUTH ann right'))).toContain('change it');
     expect(await stage.wait(stage.text(null).ask('AUTH ann wrong'))).toMatch(
       /\(AUTHENTICATION_FAILED\)$/,
@@ -264,7 +264,7 @@ describe('with access control on', () => {
     expect(stage.nowMs - startMs).toBeGreaterThan(FAILURE_PAUSE_MS + 900);
   });
 
-  test('the client library signs in, and does not try a wrong password again', async () => {
+  test('the client library authenticates, and does not try a wrong password again', async () => {
     stage.allow('ann', [{ operation: 'Describe', resource: 'topic', name: 'orders' }]);
     let askedCount = 0;
     const password = () => Promise.resolve(askedCount++ === 0 ? 'wrong' : 'right');
@@ -289,7 +289,7 @@ describe('with access control on', () => {
     }
   });
 
-  test('a refusal names all that is missing', async () => {
+  test('a denial names all missing permissions', async () => {
     stage.allow('ann', []);
     const client = stage.binary('ann');
     const asked = stage.wait(client.call(APIS.CommitPositions, SAMPLES.CommitPositions));
@@ -314,7 +314,7 @@ describe('with access control on', () => {
     expect(await listed(stage.binary())).toEqual([]);
   });
 
-  test('the audit log has sign-ins, refusals and changes, one line each', async () => {
+  test('the audit log has logins, denials and changes, one line each', async () => {
     await stage.run(61_000);
     stage.audit.length = 0;
     const bob = stage.binary('b\nob\u2028');
@@ -347,7 +347,7 @@ describe('with access control on', () => {
   });
 });
 
-test('with access control in mode log, everything is served, and refusals are logged', async () => {
+test('with access control in mode log, everything is served, and denials are logged', async () => {
   const stage = await new SecuredNode('log').start();
   stage.audit.length = 0;
   const client = stage.binary();
@@ -373,7 +373,7 @@ test('with access control in mode log, everything is served, and refusals are lo
   ]);
 });
 
-test('with access control off, everything is served, and a password still signs in', async () => {
+test('with access control off, everything is served, and a password still authenticates', async () => {
   const stage = await new SecuredNode('off').start();
   const client = stage.binary();
   for (const call of CALLS) expect(await stage.outcome(client, call)).toBe('served');

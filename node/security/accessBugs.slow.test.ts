@@ -68,7 +68,7 @@ const PROGRAM = `
   }`;
 
 test(
-  'requests are served as the rules say, and every planted bug is found',
+  'requests are served as the ACLs say, and every planted bug is found',
   async () => {
     const output = await new Promise<string>((resolve) => {
       const args = ['--input-type=module', '--eval', PROGRAM];

@@ -23,7 +23,7 @@ test('a password in the place of the name does not get into the audit log', asyn
   ]);
 });
 
-test('a certificate that is refused is a failed sign-in, and a plain connection is none', async () => {
+test('a rejected certificate counts as a failed login, and a plaintext connection does not', async () => {
   const stage = await started();
   await stage.withExpiredCertificate(async () => {
     await stage.wait(stage.text().ask('METRICS'));

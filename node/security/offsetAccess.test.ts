@@ -42,7 +42,7 @@ test('OffsetFetch denies a named topic, and omits it from all', async () => {
   ]);
 });
 
-test('the binary protocol hides the same', async () => {
+test('the binary protocol also hides the offsets of denied topics', async () => {
   allow(onGroup('Describe', group), onTopic('Describe', 'orders'));
   const ann = node.binary('ann');
   const visible = { positions: [{ topic: 'orders' }] };

@@ -74,7 +74,7 @@ test.each([
   expect([...node.metadata.rules]).toEqual([rule('ann')]);
 });
 
-test('a stored rule for User:bob allows bob nothing, and doctor names it until it is removed', async () => {
+test('a stored ACL for User:bob allows bob nothing, and doctor names it until it is removed', async () => {
   const health = async () => JSON.stringify(await node.ok('GET /cluster', {}, basic('root')));
   await node.wait(node.admin.alterRules({ add: [rule('User:bob')], remove: [] }));
   expect(await node.wait(as('bob').admin.listTopics())).toEqual([]);

@@ -28,21 +28,24 @@ test('a login behind too many wrong passwords is disconnected, and other users g
   expect(await node.wait(login('ann', 'right'))).toBe(0);
 });
 
-test.each(MECHANISMS)('a node that is cut off calls no %s password wrong', async (mechanism) => {
-  const node = await new SecuredNode('on', { nodeCount: 2 }).start();
-  const login = (user: string) => node.wait(node.sasl(node.kafka('app'), mechanism, { user }));
-  node.cluster.network.isolate(node.cluster.machines[1]!.address);
-  await node.putUser('carl');
-  expect([await login('ann'), await login('carl')]).toEqual([0, 'closed']);
-  node.cluster.network.heal();
-  await node.run(2000);
-  expect([await login('carl'), await login('dora')]).toEqual([
-    0,
-    KAFKA_ERROR.SASL_AUTHENTICATION_FAILED,
-  ]);
-  await node.putUser('dora');
-  expect(await login('dora')).toBe(0);
-});
+test.each(MECHANISMS)(
+  'a node that is cut off does not report a %s password as wrong',
+  async (mechanism) => {
+    const node = await new SecuredNode('on', { nodeCount: 2 }).start();
+    const login = (user: string) => node.wait(node.sasl(node.kafka('app'), mechanism, { user }));
+    node.cluster.network.isolate(node.cluster.machines[1]!.address);
+    await node.putUser('carl');
+    expect([await login('ann'), await login('carl')]).toEqual([0, 'closed']);
+    node.cluster.network.heal();
+    await node.run(2000);
+    expect([await login('carl'), await login('dora')]).toEqual([
+      0,
+      KAFKA_ERROR.SASL_AUTHENTICATION_FAILED,
+    ]);
+    await node.putUser('dora');
+    expect(await login('dora')).toBe(0);
+  },
+);
 
 test('a node that is starting denies nothing by outdated ACLs', async () => {
   const node = await new SecuredNode('on', { nodeCount: 2 }).start();

@@ -20,14 +20,14 @@ describe('marksFor()', () => {
     expect(marksFor(BY_DEFAULT, usage)).toEqual({ fullBytes, lowBytes });
   });
 
-  test('are what is set; a disk is never full before it is nearly full', () => {
+  test('follow the settings, and a disk is never full before it is nearly full', () => {
     const usage = { allocatedBytes: 0, freeBytes: GIB };
     expect(marksFor({ lowBytes: 7, fullBytes: 5 }, usage)).toEqual({ lowBytes: 7, fullBytes: 5 });
     expect(marksFor({ lowBytes: 0, fullBytes: GIB }, usage).lowBytes).toBe(GIB);
   });
 });
 
-test('nextLevel() ends a level only where there is clearly more room than where it began', () => {
+test('nextLevel() leaves a level only with clearly more free space than at its threshold', () => {
   const marks = { lowBytes: 100, fullBytes: 10 };
   let level: SpaceLevel = 'Enough';
   const levels = [100, 99, 100, 149, 150, 99, 10, 9, 10, 14, 15, 149, 150, 5, 200].map(
@@ -75,14 +75,14 @@ describe('FillForecast', () => {
     return forecast.secondsUntilFull();
   }
 
-  test('says when the room is used up at the rate of the last hours', () => {
+  test('predicts when the disk is full, at the rate of the last hours', () => {
     expect(forecastOf([1000, 900, 800])).toBe((8 * SAMPLE_MS) / 1000);
     const late = Array.from({ length: 3 * SAMPLE_COUNT_MAX }, (_, at) => Math.min(9000, 9000 - at));
     expect(forecastOf([1, 1, ...late])).toBeGreaterThan(0);
   });
 
   test.each([[[]], [[1000]], [[1000, 1000]], [[900, 1000]], [[1000, 500, 1000]], [[1000, 999]]])(
-    'says nothing while the disk does not fill: %j',
+    'predicts nothing while the disk does not fill: %j',
     (rooms) => expect(forecastOf(rooms)).toBeNull(),
   );
 });
@@ -93,7 +93,7 @@ function fill({ disk }: Machine): void {
 }
 
 describe('a cluster with full disks', () => {
-  test('continues with the others, and leaves the full one out of the lead', async () => {
+  test('continues on the other disks, and gives the full one no leadership', async () => {
     const scenario = await Scenario.start({});
     await scenario.write(3);
     const full = scenario.leader();
@@ -124,7 +124,7 @@ describe('a cluster with full disks', () => {
     await scenario.write(3);
   });
 
-  test('says so, too, where others have filled the disks to the last byte', async () => {
+  test('also reports disks that other programs have filled completely', async () => {
     const scenario = await Scenario.start({ maxSegmentEntries: 5 });
     await scenario.write(3);
     scenario.cluster.machines.forEach(fill);
@@ -135,7 +135,7 @@ describe('a cluster with full disks', () => {
     expect(outcome.error).toMatchObject({ code: 'DISK_FULL' });
   });
 
-  test('names full members to whoever asks a leader with room', async () => {
+  test('names the full members when the leader itself has free space', async () => {
     const scenario = await Scenario.start({});
     await scenario.write(3);
     const leader = scenario.leader();

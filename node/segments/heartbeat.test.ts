@@ -83,7 +83,7 @@ function start(answers: readonly string[]) {
   return { scheduler, world, heartbeat };
 }
 
-test('a heartbeat that the dead leader never answers does not keep back the one to its successor', async () => {
+test('an unanswered heartbeat to a dead leader does not delay the one to its successor', async () => {
   const { scheduler, world, heartbeat } = start(['one:1']);
   await scheduler.run(INTERVAL_MS / 2);
   expect([world.calls, heartbeat.isFresh]).toEqual([['two:1'], false]);
@@ -92,20 +92,20 @@ test('a heartbeat that the dead leader never answers does not keep back the one 
   expect([world.calls, heartbeat.isFresh]).toEqual([['two:1', 'one:1'], true]);
 });
 
-test('its answer says who is alive, and who of them stays', async () => {
+test('the response lists the live nodes, and those that are staying', async () => {
   const { scheduler, heartbeat } = start(['two:1']);
   await scheduler.run(INTERVAL_MS / 2);
   expect([...heartbeat.aliveNodeIds]).toEqual([2, 3]);
   expect([...heartbeat.stayingNodeIds]).toEqual([3]);
 });
 
-test('to one leader there is one heartbeat under way', async () => {
+test('only one heartbeat is in flight to a leader', async () => {
   const { scheduler, world } = start([]);
   await scheduler.run(3 * INTERVAL_MS);
   expect(world.calls).toEqual(['two:1']);
 });
 
-test('a lease that has lapsed comes back only with the metadata that the leader had', async () => {
+test("an expired lease is renewed only once the metadata has caught up with the leader's", async () => {
   const { scheduler, world, heartbeat } = start(['two:1']);
   const run = (forMs: number): Promise<void> => scheduler.run(scheduler.nowMs + forMs);
   const apply = async (): Promise<void> => {
@@ -129,7 +129,7 @@ test('a lease that has lapsed comes back only with the metadata that the leader 
   expect(heartbeat.isFresh).toBe(true);
 });
 
-test('a lease that comes back too late is none', async () => {
+test('a lease that expires while the metadata catches up is not valid', async () => {
   const { scheduler, world, heartbeat } = start(['two:1']);
   world.isCaughtUp = false;
   await scheduler.run(1);
@@ -140,7 +140,7 @@ test('a lease that comes back too late is none', async () => {
   expect(heartbeat.isFresh).toBe(false);
 });
 
-test('a lapsed lease comes back however long the metadata take, while heartbeats are answered', async () => {
+test('an expired lease is renewed however slow the catch-up, while heartbeats are answered', async () => {
   const { scheduler, world, heartbeat } = start(['two:1']);
   world.isCaughtUp = false;
   world.isBusy = true; // so that what is applied is always behind what the newest answer tells of
@@ -151,7 +151,7 @@ test('a lapsed lease comes back however long the metadata take, while heartbeats
   expect(heartbeat.isFresh).toBe(true);
 });
 
-test('answers with a gap between them do not wait for the first one', async () => {
+test('after a gap in heartbeats, the lease waits for the metadata of the later response', async () => {
   const { scheduler, world, heartbeat } = start(['two:1']);
   world.isCaughtUp = false;
   world.isBusy = true;

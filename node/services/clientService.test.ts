@@ -48,7 +48,7 @@ function withoutRequest(name: string) {
     );
 }
 
-test('markers and aborted records are no lag, but a record behind them is', async () => {
+test('markers and aborted records do not count as lag, but a record after them does', async () => {
   await http.ok('POST /topics', { name: 'paid', configs: { 'segment.entries': '5' } }, root);
   const nowMs = () => Math.floor(http.cluster.machines[0]!.clock!.wallMs());
   const pay = () =>

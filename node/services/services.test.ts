@@ -72,7 +72,7 @@ function servicesWithoutBackend() {
   return { services, principal };
 }
 
-test('a writer that is kept loses access with its ACL', async () => {
+test('a cached writer loses access when its ACL is removed', async () => {
   const { services, principal } = servicesWithoutBackend();
   node.allow('ann', [{ operation: 'Write', resource: 'topic', name: 'orders' }]);
   const writer = services.produce.writer(principal, 'orders');

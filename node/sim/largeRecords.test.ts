@@ -46,7 +46,7 @@ async function sizesThrough(client: SimBinaryClient): Promise<number[]> {
 }
 
 testInFull(
-  'records of several MiB outlive their leader and a damaged copy, and are read through every node',
+  'records of several MiB outlive their leader and a damaged replica, and are read through every node',
   async () => {
     const cluster = new SimCluster({ seed: 1, nodeCount: 4, config: CONFIG });
     const clients = new SimClients(cluster, LIMITS);

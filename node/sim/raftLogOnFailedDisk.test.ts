@@ -54,7 +54,7 @@ test('Entries and a vote whose sync failed count after a restart only because th
   ]);
 });
 
-test('Entries that a start has cut off in vain do not come back behind a new one: they are erased again', () => {
+test('Entries whose truncation failed at startup are erased again, and do not reappear', () => {
   const clock = new ManualClock();
   const disk = new SimDisk({ random: new SeededRandom(1), clock, faults: NO_FAULTS });
   const log = new RaftLog({ disk, ...OPTIONS });

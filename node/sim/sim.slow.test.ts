@@ -33,7 +33,7 @@ const SHORT = ['--seed', '10'];
 
 describe('the simulator', () => {
   test(
-    'gives the same bytes for the same seed in two processes, and passes',
+    'gives the same trace for the same seed in two processes, and passes',
     async () => {
       const [one, two] = await Promise.all([simulate(...SHORT), simulate(...SHORT)]);
       expect(one).toContain('1 passed, 0 failed');
@@ -42,13 +42,13 @@ describe('the simulator', () => {
     PROCESS_MS_MAX,
   );
 
-  test('gives the same bytes in a worker, also after another run', async () => {
+  test('gives the same trace in a worker, also after another run', async () => {
     const lines = (await simulate('--seeds', '10,10,10', '--jobs', '2')).trimEnd().split('\n');
     expect(lines).toEqual([lines[0], lines[0], lines[0], '3 passed, 0 failed']);
   });
 
   testInFull(
-    'gives other bytes for another seed',
+    'gives another trace for another seed',
     async () => {
       const digestOf = (output: string): string => /digest ([0-9a-f]{8})/.exec(output)?.[1] ?? '';
       const digests = [await simulate(...SHORT), await simulate('--seed', '12')].map(digestOf);
@@ -70,7 +70,7 @@ describe('the simulator', () => {
     PROCESS_MS_MAX,
   );
 
-  test('has planted bugs that apply to the source as it is, each with a name of its own', () => {
+  test('has planted bugs that match the source and have unique names', () => {
     for (const { changes } of PLANTED_BUGS) {
       expect(changes.length).toBeGreaterThan(0);
       expect(() => checkChanges(changes)).not.toThrow();

@@ -141,7 +141,7 @@ const FROM_START = { topic: 't', partition: 0, offset: offset(0) } as const;
 const PRODUCE = { topic: 't', partition: 0, acks: 'quorum', timeoutMs: 5000 } as const;
 
 describe('binary clients of a cluster', () => {
-  test('read without an error through every node as long as one copy is whole', async () => {
+  test('read without an error through every node as long as one replica is whole', async () => {
     const at = await world({ entries: 10, nodeCount: 4 });
     const clients = at.machines.map((machine) => at.client(machine));
     await at.wait(clients[0]!.call(APIS.CreateTopic, { name: 't', ...TOPIC }));
@@ -205,7 +205,7 @@ describe('binary clients of a cluster', () => {
     });
   });
 
-  test('ListOffsets finds the first record of a time through every node', async () => {
+  test('ListOffsets finds the first record from a timestamp through every node', async () => {
     const at = await world({ nodeCount: 5, entries: 10 });
     const clients = at.machines.map((machine) => at.client(machine));
     await at.wait(clients[0]!.call(APIS.CreateTopic, { name: 't', ...TOPIC }));
@@ -249,7 +249,7 @@ describe('binary clients of a cluster', () => {
     }
   });
 
-  test('DeleteRecords lets a partition begin later, in the open segment too, and may be repeated', async () => {
+  test('DeleteRecords advances the log start, also into the open segment, and is idempotent', async () => {
     const at = await world({ entries: 10 });
     const [one, two, three] = at.machines.map((machine) => at.client(machine));
     await at.wait(one!.call(APIS.CreateTopic, { name: 't', ...TOPIC }));
@@ -308,7 +308,7 @@ describe('binary clients of a cluster', () => {
   test.each([
     ['while its leader is dead and nobody knows it yet', 0],
     ['while it has no leader', 800],
-  ])('an operator reaches the metadata over an election: %s', async (_when, afterMs) => {
+  ])('an admin request succeeds through an election: %s', async (_when, afterMs) => {
     const at = await world();
     await threeVoters(at);
     const leader = at.machines.find(({ parts }) => parts!.metadata.isLeader)!;
@@ -321,7 +321,7 @@ describe('binary clients of a cluster', () => {
     await expect(answer).rejects.toMatchObject({ code: 'DISK_REFUSED' });
   });
 
-  test('MarkDiskLost says what it would mean, is refused while the node is up, and may be repeated', async () => {
+  test('MarkDiskLost previews its effect, is rejected while the node is up, and is idempotent', async () => {
     const at = await world();
     await threeVoters(at);
     const one = at.client(at.machines[0]!);
@@ -345,7 +345,7 @@ describe('binary clients of a cluster', () => {
     expect(cluster.disks.find((disk) => disk.diskId === diskId)?.state).toBe('LOST');
   });
 
-  test('AwaitTopic answers once the topic has another segment, or the time is over', async () => {
+  test('AwaitTopic responds once the topic has another segment, or at its timeout', async () => {
     const at = await world({ entries: 10 });
     const one = at.client(at.machines[0]!);
     await at.wait(one.call(APIS.CreateTopic, { name: 't', ...TOPIC }));
@@ -362,7 +362,7 @@ describe('binary clients of a cluster', () => {
     await at.wait(one.call(APIS.AwaitTopic, { ...request, topic: 'gone' }), 500);
   });
 
-  test('VerifySegment reads the copy of one disk again: sound, damaged until it is repaired, gone', async () => {
+  test('VerifySegment rereads one replica, and reports it as intact, damaged or missing', async () => {
     const at = await world({ entries: 10 });
     const one = at.client(at.machines[0]!);
     await at.wait(one.call(APIS.CreateTopic, { name: 't', ...TOPIC }));
@@ -395,7 +395,7 @@ describe('binary clients of a cluster', () => {
     expect(await verify(victim)).toMatchObject({ state: 'GONE' });
   });
 
-  test('CommitPositions sets all positions or none', async () => {
+  test('CommitPositions sets all offsets or none', async () => {
     const at = await world();
     const [one, two] = at.machines.map((machine) => at.client(machine));
     await at.wait(one!.call(APIS.CreateTopic, { name: 't', ...TOPIC, partitions: 2 }));
@@ -421,7 +421,7 @@ describe('binary clients of a cluster', () => {
     expect(found.positions).toEqual(positions);
   });
 
-  test('a fetch waits for records; one beyond the end is refused with the range', async () => {
+  test('a fetch waits for records; one beyond the end is rejected with the range', async () => {
     const at = await world();
     const [one, two] = at.machines.map((machine) => at.client(machine));
     await at.wait(one!.call(APIS.CreateTopic, { name: 't', ...TOPIC }));
@@ -444,7 +444,7 @@ describe('binary clients of a cluster', () => {
     expect(later.results[0]).toMatchObject({ nextOffset: 50 });
   });
 
-  test('who asks for much and reads nothing makes the node hold no more than the limit', async () => {
+  test("unread large responses stay within the node's memory limit", async () => {
     const limits = { maxConnectionInFlightBytes: 256 * 1024, maxFrameBytes: 128 * 1024 };
     const at = await world({ nodeCount: 1, limits });
     const [machine] = at.machines;
@@ -480,7 +480,7 @@ describe('binary clients of a cluster', () => {
     expect(at.server(machine!).inFlightBytes).toBe(0);
   });
 
-  test('the same holds for long lists', async () => {
+  test("unread long lists stay within the node's memory limit", async () => {
     const limits = { maxConnectionInFlightBytes: 256 * 1024, maxFrameBytes: 128 * 1024 };
     const at = await world({ nodeCount: 1, limits });
     const [machine] = at.machines;
@@ -520,7 +520,7 @@ describe('binary clients of a cluster', () => {
     }
   });
 
-  test('a fetch reads nothing of partitions that it has no room for', async () => {
+  test('a fetch does not read partitions that do not fit into its response', async () => {
     const at = await world({ nodeCount: 1 });
     const [machine] = at.machines;
     const client = at.client(machine!);
@@ -557,7 +557,7 @@ describe('binary clients of a cluster', () => {
     expect(at.server(machine!).inFlightBytes).toBe(0);
   });
 
-  test('long polls hold no stop up: they are answered with what there is', async () => {
+  test('long polls do not delay a shutdown, and return what is available', async () => {
     const at = await world({ nodeCount: 4 }); // one of which has to ask another one
     const [first] = at.machines;
     const maker = at.client(first!);
@@ -584,7 +584,7 @@ describe('binary clients of a cluster', () => {
     }
   });
 
-  test('what is wrong is refused, and nothing else suffers', async () => {
+  test('invalid requests are rejected without affecting others', async () => {
     const at = await world();
     const client = at.client(at.machines[0]!);
     await at.wait(client.call(APIS.CreateTopic, { name: 't', ...TOPIC }));
@@ -644,7 +644,7 @@ describe('binary clients of a cluster', () => {
     }
   });
 
-  test('records that were stored and cannot be read end no GETs', async () => {
+  test('unreadable stored records do not block GET', async () => {
     const at = await world();
     const client = at.client(at.machines[0]!);
     await at.wait(client.call(APIS.CreateTopic, { name: 't', ...TOPIC }));
@@ -663,7 +663,7 @@ describe('binary clients of a cluster', () => {
     expect(next).toMatchObject({ record: { offset: 2 } });
   });
 
-  test('an idempotent producer neither loses, repeats nor reorders over rolls and a kill', async () => {
+  test('an idempotent producer neither loses, duplicates nor reorders across rollovers and a kill', async () => {
     const at = await world({ entries: 20, seed: 11 });
     const setup = at.client(at.machines[0]!);
     await at.wait(setup.call(APIS.CreateTopic, { name: 't', ...TOPIC }));
@@ -705,7 +705,7 @@ describe('binary clients of a cluster', () => {
   });
 });
 
-test('a node says of a topic that it does not know yet that it does not lead it, when another node sends to it', async () => {
+test('a forwarded request for a topic that the node does not know yet gets NOT_LEADER', async () => {
   const at = await world();
   const [asking, asked] = at.machines as [Machine, Machine];
   const request = { ...PRODUCE, topic: 'new', timeoutMs: 500, batches: batchOf([1]) };

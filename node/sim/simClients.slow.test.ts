@@ -70,7 +70,7 @@ function leaderOf({ machines }: World, topic: string): Machine {
 }
 
 describe('text clients of a cluster', () => {
-  test('write and read through every node, in order, each record once, over rolls', async () => {
+  test('write and read through every node, in order, each record once, across rollovers', async () => {
     const at = await world({ entries: 10 });
     const clients = at.machines.map((machine) => at.clients.text(machine));
     expect(await at.wait(clients[0]!.ask('REGISTER logs'))).toBe('OK');
@@ -98,7 +98,7 @@ describe('text clients of a cluster', () => {
   });
 
   testInFull.each([7, 9])(
-    'GET from many at once over rolls gives each record once (%d)',
+    'GET from many at once across rollovers gives each record once (%d)',
     async (seed) => {
       const at = await world({ entries: 10, seed });
       const writer = at.clients.text(at.machines[0]!);
@@ -213,7 +213,7 @@ describe('text clients of a cluster', () => {
     expect(await at.wait(client.ask('GET t'))).toBe('EMPTY');
   });
 
-  test('commands under way on one connection are answered in order, half-closed or not', async () => {
+  test('commands in flight on one connection are answered in order, half-closed or not', async () => {
     const at = await world();
     const client = at.clients.text(at.machines[1]!);
     const replies = [
@@ -234,7 +234,7 @@ describe('text clients of a cluster', () => {
     await at.cluster.runUntil(() => client.isClosed, 1000);
   });
 
-  test('the position survives the death of the node that holds it', async () => {
+  test('the cursor survives the death of the node that holds it', async () => {
     const at = await world({ seed: 5 });
     const client = at.clients.text(at.machines[0]!);
     await at.wait(client.ask('REGISTER t'));
@@ -249,7 +249,7 @@ describe('text clients of a cluster', () => {
     expect(rest).toEqual(['5', '6', '7', '8', '9']);
   });
 
-  test('a record whose client vanished is handed out again', async () => {
+  test('a record whose client vanished is redelivered', async () => {
     const at = await world({ nodes: 1 });
     const client = at.clients.text(at.machines[0]!);
     await at.wait(client.ask('REGISTER t'));
@@ -264,7 +264,7 @@ describe('text clients of a cluster', () => {
     expect(await at.wait(drain(client, 't'))).toEqual(['1', '2']);
   });
 
-  test('records that a client has not read are handed out again when it is killed', async () => {
+  test('records that a client has not read are redelivered when it is killed', async () => {
     const at = await world({ nodes: 1 });
     const client = at.clients.text(at.machines[0]!);
     await at.wait(client.ask('REGISTER t'));
@@ -280,7 +280,7 @@ describe('text clients of a cluster', () => {
     expect(await at.wait(drain(client, 't'))).toEqual(values);
   });
 
-  test('records of a client that has ended in order are not handed out again', async () => {
+  test('records are not redelivered after a client closes cleanly', async () => {
     const at = await world({ nodes: 1 });
     const client = at.clients.text(at.machines[0]!);
     await at.wait(client.ask('REGISTER t'));
@@ -317,7 +317,7 @@ describe('bad input', () => {
     expect(await at.wait(drain(bystander, 't'))).toEqual(['x']);
   });
 
-  test('other dialects are refused, garbage and half frames harm nobody', async () => {
+  test('other dialects are rejected, garbage and half frames harm nobody', async () => {
     const at = await world({ nodes: 1 });
     const received: string[] = [];
     const open = (bytes: Uint8Array): void => {
@@ -347,7 +347,7 @@ describe('bad input', () => {
     expect(await at.wait(client.ask('PUT t x'))).toBe('OK');
   });
 
-  test('one connection too many is told so in its dialect, and counted', async () => {
+  test('a connection beyond the limit gets an error in its protocol, and is counted', async () => {
     const at = await world({ nodes: 1, limits: { maxConnections: 2 } });
     const [machine] = at.machines;
     const { streams } = at.clients;
@@ -376,7 +376,7 @@ describe('bad input', () => {
     expect(clients.map(({ isClosed }) => isClosed)).toEqual([false, true, false, false]);
   });
 
-  test('a connection that says nothing, or not enough, is closed; one that has spoken may rest', async () => {
+  test('a connection without a complete first request is closed; an established one may idle', async () => {
     const at = await world({ nodes: 1 });
     const [machine] = at.machines;
     const spoken = at.clients.text(machine!);
@@ -398,7 +398,7 @@ describe('bad input', () => {
     });
   });
 
-  test('a client that reads nothing is not read from beyond its bound', async () => {
+  test('a client that reads no replies gets backpressure at its limit', async () => {
     const limits = { maxConnectionInFlightBytes: 64 * 1024 };
     const at = await world({ nodes: 1, limits });
     const client = at.clients.text(at.machines[0]!);
@@ -417,7 +417,7 @@ describe('bad input', () => {
     expect(server!.inFlightBytes).toBe(0);
   });
 
-  test('a node with too much under way says so and continues', async () => {
+  test('an overloaded node reports it, and continues', async () => {
     const limits = { maxNodeInFlightBytes: 20_000 };
     const at = await world({ nodes: 1, limits });
     const client = at.clients.text(at.machines[0]!);
@@ -441,7 +441,7 @@ describe('a node that stops', () => {
     return at.cluster.scheduler.nowMs - startMs;
   }
 
-  test('answers what is under way and takes nothing more, so that a busy connection ends, too', async () => {
+  test('completes requests in flight and accepts no more, so a busy connection ends too', async () => {
     const at = await world();
     const machine = at.machines[0]!;
     const client = at.clients.text(machine);
@@ -461,7 +461,7 @@ describe('a node that stops', () => {
     expect(confirmed).toBeGreaterThan(10);
   });
 
-  test('gives up what nobody is there to confirm', async () => {
+  test('abandons writes that have no quorum', async () => {
     const at = await world();
     const machine = at.machines[0]!;
     const client = at.clients.text(machine);

@@ -33,7 +33,7 @@ test('three nodes form a cluster with three metadata voters', async () => {
   expect(nodes).toEqual([3, 3, 3]);
 });
 
-test('a disk that was put back is refused, however often its node is started', async () => {
+test('a disk that was rolled back is rejected, however often its node is started', async () => {
   const cluster = new SimCluster({ seed: 2, nodeCount: 3, config: CONFIG });
   await cluster.startAll();
   const machine = cluster.machines[2];
@@ -89,7 +89,7 @@ test('a cluster that was switched off starts again, at once and one after the ot
   }
 });
 
-test('a voter that was put back is refused by its peers, without a leader, and promises nothing', async () => {
+test('a voter that was rolled back is rejected by its peers, without a leader, and promises nothing', async () => {
   const cluster = await threeVoters(5);
   const [first, second, third] = cluster.machines as [Machine, Machine, Machine];
   const image = third.disk.snapshotState();
@@ -109,7 +109,7 @@ test('a voter that was put back is refused by its peers, without a leader, and p
   await cluster.runUntil(() => first.isServing && second.isServing, 10_000);
 });
 
-test('a voter whose Raft log was emptied is refused', async () => {
+test('a voter whose Raft log was emptied is rejected', async () => {
   const cluster = await threeVoters(6);
   for (const machine of cluster.machines) {
     cluster.kill(machine);
@@ -125,7 +125,7 @@ test('a voter whose Raft log was emptied is refused', async () => {
   }
 });
 
-test('a restarted node is admitted within a round trip, or an election time-out when a node is down', async () => {
+test('a restarted node is admitted within a round trip, or an election timeout when a node is down', async () => {
   const cluster = await threeVoters(7);
   const [first, second, third] = cluster.machines as [Machine, Machine, Machine];
   const admittedAfterMs = async (machine: Machine): Promise<number> => {
@@ -144,7 +144,7 @@ test('a restarted node is admitted within a round trip, or an election time-out 
   await cluster.runUntil(() => second.isServing && third.isServing, 10_000);
 });
 
-test('a disk that was declared lost is refused by its peers', async () => {
+test('a disk that was declared lost is rejected by its peers', async () => {
   const cluster = await threeVoters(8);
   const [, second, third] = cluster.machines as [Machine, Machine, Machine];
   cluster.kill(third);
@@ -161,7 +161,7 @@ test('a disk that was declared lost is refused by its peers', async () => {
   expect(third.failure?.message).toContain('was declared lost and cannot come back');
 });
 
-test('a node that stops hands the metadata over, without an election time-out', async () => {
+test('a node that stops transfers the metadata leadership, without an election timeout', async () => {
   const cluster = await threeVoters(9);
   const [leader, ...others] = cluster.machines as [Machine, Machine, Machine];
   expect(leader.parts?.raft.status().role).toBe('Leader');
@@ -179,7 +179,7 @@ test('a node that stops hands the metadata over, without an election time-out', 
   await Promise.all([next?.parts?.drain.handOverMetadata(), cluster.run(2000)]);
 });
 
-test('a node that is killed anywhere on its way into the cluster is never refused', async () => {
+test('a node that is killed at any point while joining is never rejected', async () => {
   for (let seed = 1; seed <= 2; seed += 1) {
     const cluster = new SimCluster({ seed, nodeCount: 3, config: CONFIG });
     await cluster.startAll();
@@ -219,7 +219,7 @@ test('a disk whose boot is not registered is no evidence', async () => {
   ]);
 });
 
-test('a node that comes back after every voter was replaced is admitted by those of today', async () => {
+test('a node that comes back after every voter was replaced is admitted by the current voters', async () => {
   const cluster = new SimCluster({ seed: 12, nodeCount: 4, config: CONFIG });
   await cluster.startAll();
   const [first, second, third, last] = cluster.machines as [Machine, Machine, Machine, Machine];

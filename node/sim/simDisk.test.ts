@@ -58,7 +58,7 @@ describe('SimDisk', () => {
     expect([...seen].sort()).toEqual(['kept', 'lost', 'reordered', 'torn', 'torn sector']);
   });
 
-  test('makes names durable with the directory only', () => {
+  test('makes file names durable only with a directory sync', () => {
     let lost = 0;
     for (let seed = 0; seed < 40; seed += 1) {
       const { disk } = make({}, seed);
@@ -76,7 +76,7 @@ describe('SimDisk', () => {
     expect(lost).toBeGreaterThan(0);
   });
 
-  test('covers an asynchronous sync only what was written before it began', () => {
+  test('covers only earlier writes with an asynchronous sync', () => {
     const { disk, clock } = make({ lostWriteProbability: 1 });
     const file = disk.create('a');
     disk.syncDirectory('');
@@ -95,7 +95,7 @@ describe('SimDisk', () => {
     expect(content(disk, 'a')).toEqual(new Uint8Array([1]));
   });
 
-  test('holds asynchronous syncs back while they hang, and for ever once the process has ended', () => {
+  test('holds asynchronous syncs back while they hang, and forever once the process has ended', () => {
     const { disk, clock } = make();
     const events: string[] = [];
     disk.hangSyncs();
@@ -143,7 +143,7 @@ describe('SimDisk', () => {
     disk.remove('a');
   });
 
-  test('refuses growth when full, and tells how much is free', () => {
+  test('rejects growth when full, and tells how much is free', () => {
     const { disk } = make({ ...NO_FAULTS, capacityBytes: 1000 });
     const file = disk.create('a');
     file.write(new Uint8Array(900), 0);

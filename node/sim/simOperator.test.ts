@@ -61,7 +61,7 @@ async function waiting(seed: number, nodeCount = 3): Promise<SimCluster> {
   return cluster;
 }
 
-test('a cluster begins once, with power failures at any moment', async () => {
+test('a cluster bootstraps once, despite power failures at any moment', async () => {
   const all = new Map<string, number>();
   for (const seed of testSeeds(SEEDS)) {
     const random = new SeededRandom(seed);
@@ -78,7 +78,7 @@ test('a cluster begins once, with power failures at any moment', async () => {
 });
 
 describe('a node that awaits its cluster', () => {
-  test('begins nothing by itself, in any order of starts, however often it is started again', async () => {
+  test('never bootstraps on its own, for any order or number of starts', async () => {
     const cluster = await waiting(1);
     await cluster.run(5000);
     const disks = cluster.machines.map(diskOf);
@@ -89,7 +89,7 @@ describe('a node that awaits its cluster', () => {
     expect(cluster.machines.map(({ parts }) => parts)).toEqual([null, null, null]);
   });
 
-  test('begins it on its disk only, and says so again when it is asked again, also after a restart', async () => {
+  test('bootstraps only on the named disk, and idempotently, also after a restart', async () => {
     const cluster = await waiting(2);
     const [first, second] = cluster.machines as [Machine, Machine, Machine];
     const disk = diskOf(first);
@@ -108,7 +108,7 @@ describe('a node that awaits its cluster', () => {
     expect(await ask(cluster, second, diskOf(second))).toBe('AlreadyBootstrapped');
   });
 
-  test('whose disk is lost after the beginning is another one, and cannot begin it again', async () => {
+  test('cannot bootstrap again after losing its disk', async () => {
     const cluster = await waiting(3);
     const [first, ...others] = cluster.machines as [Machine, Machine, Machine];
     const disk = diskOf(first);
@@ -123,7 +123,7 @@ describe('a node that awaits its cluster', () => {
     expect(cluster.machines.map(({ parts }) => parts)).toEqual([null, null, null]);
   });
 
-  test('that is asked to begin it, while others have begun it already, joins them', async () => {
+  test('joins the existing cluster if it is asked to bootstrap a second one', async () => {
     const cluster = await waiting(4);
     const [first, second, third] = cluster.machines as [Machine, Machine, Machine];
     cluster.network.isolate(second.address);

@@ -58,7 +58,7 @@ test.each(testSeeds(3))('all nodes that stop at once leave no timer (seed %d)', 
   expect(cluster.machines.map(({ process }) => process?.timerCount)).toEqual([0, 0, 0]);
 });
 
-test('a node that stops answers what is under way over an election, however slow they are', async () => {
+test('a stopping node completes requests in flight through an election, however slow', async () => {
   const settings = resolveConfig({ argv: ['--raft-tick-interval', '1s'], env: {} }).settings;
   const timing = timingOf(settings);
   const cluster = new SimCluster({ seed: 7, nodeCount: 3, config: CONFIG, timing });
@@ -94,7 +94,7 @@ test('a node that stops answers what is under way over an election, however slow
 });
 
 test.each(testSeeds(3))(
-  'a node that stops without the others leaves none (seed %d)',
+  'a node that stops without the others leaves no timer (seed %d)',
   async (seed) => {
     const world = await busyCluster(seed);
     const { cluster } = world;

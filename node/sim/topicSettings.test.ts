@@ -59,7 +59,7 @@ async function started(): Promise<World> {
   return world;
 }
 
-test('settings are told with their source, and change while the topic runs', async () => {
+test('settings are reported with their source, and change while the topic runs', async () => {
   const world = await started();
   const { admin } = world.client;
   const settings = { retentionMs: 7_000_000, segmentMs: 60_000 };
@@ -114,7 +114,7 @@ test('new limits close a segment that is open, unless it is empty', async () => 
   expect(await world.segmentStates('empty')).toEqual(['OPEN']);
 });
 
-test('a record that is larger than its topic takes is refused through every node, and no other', async () => {
+test("only records over the topic's size limit are rejected, through every node", async () => {
   const world = await started();
   const settings = { maxRecordBytes: 1000 };
   await world.wait(world.client.admin.createTopic({ name: 't', configs: settings }));
@@ -136,7 +136,7 @@ test('a record that is larger than its topic takes is refused through every node
   await world.store('t', 'x'.repeat(1001));
 });
 
-test('new partitions are written and read by who runs already, in both protocols', async () => {
+test('running clients write and read new partitions, in both protocols', async () => {
   const world = await started();
   const { client, cluster } = world;
   await world.wait(client.admin.createTopic({ name: 't' }));
@@ -161,7 +161,7 @@ test('new partitions are written and read by who runs already, in both protocols
   await world.wait(reading);
 });
 
-test('until every node knows settings they are refused, with what to do', async () => {
+test('settings are rejected with advice until every node supports them', async () => {
   const world = new World();
   const last = world.cluster.machines[2]!;
   last.isEarlier = true;

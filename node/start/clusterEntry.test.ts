@@ -84,7 +84,7 @@ test('awaitCluster() continues while another member may still come up', async ()
   expect(asked).toEqual(['a:6001', 'b:6001', 'a:6001', 'b:6001']);
 });
 
-test('the question at the last moment is no reason to end', async () => {
+test('isClusterThere() returns false instead of failing for a node of another cluster', async () => {
   const { entry } = entryWith(['a:6001'], { 'a:6001': [FOREIGN] });
   expect(await entry.isClusterThere()).toBe(false);
 });

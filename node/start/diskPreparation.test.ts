@@ -140,7 +140,7 @@ test.each([
   expect(deaths).toBeGreaterThan(5);
 });
 
-test('a node that has joined is part of a cluster that it did not begin, and never begins one', async () => {
+test('a node that has joined a cluster never bootstraps one', async () => {
   const random = new SeededRandom(1);
   const disk = new SimDisk({ random: random.fork(), clock: new ManualClock() });
   const preparation = preparationOn(disk, random, { isThere: true });
@@ -158,16 +158,19 @@ test('a node that has joined is part of a cluster that it did not begin, and nev
 test.each([
   ['another disk', { clusterId: CLUSTER_ID, diskId: 'f'.repeat(32) }, 'OtherDisk'],
   ['another cluster', { clusterId: 'd'.repeat(32), diskId: null }, 'AlreadyBootstrapped'],
-])('a node that waits is not told to begin %s', async (_name, { clusterId, diskId }, reason) => {
-  const random = new SeededRandom(1);
-  const disk = new SimDisk({ random: random.fork(), clock: new ManualClock() });
-  const preparation = preparationOn(disk, random, { isThere: false });
-  void preparation.prepare();
-  await settle();
-  const request = { clusterId, diskId: diskId ?? preparation.identity?.diskId ?? '' };
-  await expect(preparation.bootstrap(request)).rejects.toMatchObject({ details: { reason } });
-  expect(disk.exists('cluster-creator')).toBe(false);
-});
+])(
+  'a waiting node rejects a request to bootstrap %s',
+  async (_name, { clusterId, diskId }, reason) => {
+    const random = new SeededRandom(1);
+    const disk = new SimDisk({ random: random.fork(), clock: new ManualClock() });
+    const preparation = preparationOn(disk, random, { isThere: false });
+    void preparation.prepare();
+    await settle();
+    const request = { clusterId, diskId: diskId ?? preparation.identity?.diskId ?? '' };
+    await expect(preparation.bootstrap(request)).rejects.toMatchObject({ details: { reason } });
+    expect(disk.exists('cluster-creator')).toBe(false);
+  },
+);
 
 test('an emptied disk without addresses creates no second cluster in place of the lost one', async () => {
   const random = new SeededRandom(1);

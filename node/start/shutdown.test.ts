@@ -9,13 +9,13 @@ function newShutdown(): { shutdown: Shutdown; clock: ManualClock; lines: unknown
   return { shutdown: new Shutdown(clock, logger), clock, lines };
 }
 
-test('step() waits for what comes to its end in time, and says nothing', async () => {
+test('step() waits for work that ends in time, and logs nothing', async () => {
   const { shutdown, lines } = newShutdown();
   expect(await shutdown.step('closing', 100, () => Promise.resolve())).toBe(true);
   expect(lines).toEqual([]);
 });
 
-test('step() leaves behind what hangs, and names it', async () => {
+test('step() abandons work that hangs, and logs it', async () => {
   const { shutdown, clock, lines } = newShutdown();
   const step = shutdown.step('closing the disk', 100, () => new Promise(() => undefined));
   clock.advance(100);
@@ -24,7 +24,7 @@ test('step() leaves behind what hangs, and names it', async () => {
   expect(lines).toEqual([['warn', message, { step: 'closing the disk', waitedMs: 100 }]]);
 });
 
-test('step() names what fails, and continues', async () => {
+test('step() logs a failure, and continues', async () => {
   const { shutdown, lines } = newShutdown();
   const failing = (): Promise<void> => Promise.reject(new Error('no such file'));
   expect(await shutdown.step('closing the disk', 100, failing)).toBe(true);

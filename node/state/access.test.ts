@@ -66,7 +66,7 @@ describe('isAllowed()', () => {
     expect(isAllowed(metadata, { user, groups: [] }, access)).toBe(answer === 'yes');
   });
 
-  test('agrees with a search through all rules while rules come and go', () => {
+  test('agrees with a linear search while ACLs are added and removed', () => {
     const random = new SeededRandom(testSeed());
     const names = ['a', 'ab', 'abc', 'b', '*'] as const;
     const anyRule = (): AccessRule => ({

@@ -483,7 +483,7 @@ const REFUSED: readonly (readonly [string, ErrorCode, readonly Command[], Comman
   ],
 ];
 
-describe('applyCommand() refuses', () => {
+describe('applyCommand() rejects', () => {
   test.each(REFUSED)('%s with %s', (_name, code, before, command) => {
     const subject = cluster(...before);
     const bytes = encodeSnapshot(subject.state).subarray(14, -4);
@@ -516,7 +516,7 @@ describe('applyCommand() accepts', () => {
     checkInvariants(state);
   });
 
-  test('a boot again whose answer was lost, with new addresses; a first boot with any epoch', () => {
+  test('a retried boot with new addresses, and a first boot with any epoch', () => {
     const again = { ...nodeRecord(place(1)), peerAddress: 'elsewhere:1' };
     const { state } = cluster({ ...registration(place(1), 1), node: again });
     expect(state.nodes.get(nodeId(1))?.peerAddress).toBe('elsewhere:1');
@@ -559,7 +559,7 @@ describe('applyCommand() accepts', () => {
     expect([...subject.state.underReplicated]).toEqual([1]);
   });
 
-  test('the same seal again, naming the successor that is there', () => {
+  test('a repeated seal, and returns the existing successor', () => {
     const result = { type: 'Segment', segmentId: 1, nextSegmentId: 2, isRepeat: true };
     const subject = cluster(close(1));
     expect(subject.apply(close(1))).toEqual({ ok: true, value: result });
@@ -607,12 +607,12 @@ describe('applyCommand() accepts', () => {
     checkInvariants(subject.state);
   });
 
-  test('ReplaceReplicas below W on the way up', () => {
+  test('ReplaceReplicas with too few replicas, marked under-replicated', () => {
     const subject = cluster(close(1), lose(2), lose(3), replace([1, 2, 3], [1, 4]));
     expect(subject.segment(1)).toMatchObject({ ensemble: places(1, 4), isUnderReplicated: true });
   });
 
-  test('DropCopies: partial copies are given up, others are left alone', () => {
+  test('DropCopies: partial replicas are given up, others are left alone', () => {
     const subject = cluster(close(1), copies('PlanCopies', 4, 1), copies('DropCopies', 4, 1));
     expect(subject.segment(1)).toMatchObject({
       ensemble: places(1, 2, 3),
@@ -655,7 +655,7 @@ describe('applyCommand() accepts', () => {
     checkInvariants(subject.state);
   });
 
-  test('ConfirmDeleted: the record goes with the last of all places, lost ones aside', () => {
+  test('ConfirmDeleted: the segment is removed with its last replica, ignoring lost disks', () => {
     const subject = cluster(close(1), copies('PlanCopies', 4), closeSecond, advance(100), lose(1));
     subject.ok(confirm(2, 1, 2, 99), confirm(2, 1), confirm(3, 1));
     expect(subject.segment(1).formerPlaces).toEqual(places(4));
@@ -665,19 +665,19 @@ describe('applyCommand() accepts', () => {
     checkInvariants(subject.state);
   });
 
-  test('MarkDiskLost: the last place that a deletion waits for', () => {
+  test('MarkDiskLost: the last disk that a deletion waits for', () => {
     const subject = cluster(close(1), closeSecond, advance(100), confirm(1, 1), confirm(2, 1));
     subject.ok(lose(3), lose(3));
     expect(subject.state.segments.has(ID1)).toBe(false);
     checkInvariants(subject.state);
   });
 
-  test('ConfirmDeleted is nothing for a member that was not told to delete', () => {
+  test('ConfirmDeleted is a no-op for a member that was not told to delete', () => {
     const subject = cluster(close(1), confirm(1, 1, 2));
     expect(subject.segment(1).ensemble).toEqual(places(1, 2, 3));
   });
 
-  test('DeleteTopic: tombstones the open segment too, and forgets the positions', () => {
+  test('DeleteTopic: tombstones the open segment too, and forgets the offsets', () => {
     const positions = [{ topic: 't', partition: 0, offset: offset(5) }];
     const commits = [{ group: 'g', positions }];
     const subject = cluster(close(1), { type: 'CommitPositions', commits });
@@ -725,7 +725,7 @@ describe('applyCommand() accepts', () => {
     expect(positionsOf(subject, 'h')).toEqual({ 't/0': 3 });
   });
 
-  test('CommitPositions: a try that is applied late undoes nothing, a repeat changes nothing', () => {
+  test('CommitPositions: a late attempt undoes nothing, and a retry changes nothing', () => {
     const subject = cluster();
     const commit = (at: number, unchangedSince: LogIndex, group = 'g'): Command => {
       const positions = [{ topic: 't', partition: 0, offset: offset(at) }];
@@ -752,7 +752,7 @@ describe('applyCommand() accepts', () => {
     expect([apply(commit(2, again)), apply(commit(9, again))]).toEqual(['OK 2', 'CONFLICT 2']);
   });
 
-  test('CommitPositions: a late try brings no position back that was removed', () => {
+  test('CommitPositions: a late attempt does not restore a deleted offset', () => {
     const subject = cluster();
     const { lastApplied: unchangedSince } = subject.state;
     const late: Command = {
@@ -770,7 +770,7 @@ describe('applyCommand() accepts', () => {
     expect(subject.state.groups.size).toBe(0);
   });
 
-  test('DeleteGroup: a late try deletes nothing that was committed since', () => {
+  test('DeleteGroup: a late attempt deletes nothing that was committed since', () => {
     const subject = cluster();
     const commits = [{ group: 'g', positions: [{ ...AT_T, offset: offset(5) }] }];
     const { lastApplied: unchangedSince } = subject.state;
@@ -780,7 +780,7 @@ describe('applyCommand() accepts', () => {
     expect(positionsOf(subject, 'g')).toEqual({ 't/0': 5 });
   });
 
-  test('CommitPositions: all positions of a commit, or none', () => {
+  test('CommitPositions: all offsets of a commit, or none', () => {
     const subject = cluster().ok(createTopic('u', plan(9, 1, 2, 3), plan(10, 2, 3, 1)));
     const at = (topic: string, partition: number): CommittedPosition => ({
       topic,
@@ -811,7 +811,7 @@ describe('applyCommand() accepts', () => {
     checkInvariants(subject.state);
   });
 
-  test('AllocateProducerIds: blocks that follow each other', () => {
+  test('AllocateProducerIds: consecutive blocks', () => {
     const subject = cluster();
     const value = { type: 'ProducerIds', first: 1, count: 10 };
     expect(subject.apply({ type: 'AllocateProducerIds', count: 10 })).toEqual({ ok: true, value });

@@ -8,7 +8,7 @@ import { runModel } from './testing/modelRun.ts';
 /** Seeds are added, up to this many, until the rare commands have occurred too. */
 const SEEDS_MAX = 100;
 
-test('random commands keep every promise, on every instance, from every snapshot', () => {
+test('random commands keep every invariant, on every instance, from every snapshot', () => {
   const accepted = new Map<string, number>();
   let refused = 0;
   const missing = () => GENERATED_TYPES.filter((type) => (accepted.get(type) ?? 0) < effort(1, 10));
@@ -82,7 +82,7 @@ test('SnapshotSeesLaterChange is found', async () => {
   });
 });
 
-test('an old password that comes late, and would be set, is found', async () => {
+test('a late command that restores an old password is detected', async () => {
   await jest.isolateModulesAsync(async () => {
     type Handlers = typeof import('./handlers/users.ts');
     const handlers = jest.requireActual<Handlers>('./handlers/users.ts');

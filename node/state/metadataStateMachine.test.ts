@@ -36,7 +36,7 @@ function thrownBy(attempt: () => unknown): unknown {
 }
 
 describe('MetadataStateMachine', () => {
-  test('tells listeners what each command touched, and that it was refused by touching nothing', () => {
+  test('notifies listeners of what each command changed, which is nothing if it was rejected', () => {
     const machine = machineWith(SETUP);
     const changes: MetadataChange[] = [];
     machine.onApplied((change) => changes.push(change));
@@ -84,7 +84,7 @@ describe('MetadataStateMachine', () => {
     expect(snapshotOf(machine)).toEqual(before);
   });
 
-  test('restores in place: whoever holds the metadata sees the new state', () => {
+  test('restores in place, so that existing references see the new state', () => {
     const source = machineWith([...SETUP, close(1)]);
     const machine = new MetadataStateMachine();
     const { metadata } = machine;

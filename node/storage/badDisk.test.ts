@@ -96,7 +96,7 @@ describe('A sector that cannot be read', () => {
     return made;
   }
 
-  test.each(['read', 'digestAt', 'scrub'] as const)('is damage of the replica: %s', (how) => {
+  test.each(['read', 'digestAt', 'scrub'] as const)('damages the replica: %s', (how) => {
     const { world, trouble } = withBatches();
     const told: number[] = [];
     world.engine.onDamage((id) => told.push(id));
@@ -115,7 +115,7 @@ describe('A sector that cannot be read', () => {
     expect([outcome(), world.engine.health.state]).toEqual(['CORRUPT_SEGMENT', 'HEALTHY']);
   });
 
-  test('is damage at a start, too, and the node serves what it can', () => {
+  test('counts as damage at startup too, and the node serves what it can', () => {
     const { world, trouble } = withBatches();
     world.disk.kill();
     world.clock.clear();
@@ -129,7 +129,7 @@ describe('A sector that cannot be read', () => {
     expect(world.engine.damaged()).toEqual([]);
   });
 
-  test('of the catalog, or of both superblocks, ends the start and is named', () => {
+  test('in the catalog or both superblocks fails the startup, and is reported', () => {
     const { world, trouble } = withBatches();
     world.disk.kill();
     world.clock.clear();
@@ -141,8 +141,8 @@ describe('A sector that cannot be read', () => {
   });
 });
 
-describe('An arena that is not there', () => {
-  test('since this process may not open it ends the start', () => {
+describe('An unavailable arena', () => {
+  test('fails the startup if the process may not open it', () => {
     const { world } = troubled();
     world.create(1).append(makeBatch(0), LEADER);
     world.clock.run();
@@ -179,7 +179,7 @@ describe('An arena that is not there', () => {
   }
 
   test.each<Loss>(['cannot be opened', 'is missing'])(
-    'since it %s is damage of what it held; the node serves the rest, and takes new segments',
+    'that %s damages its replicas; the node serves the rest, and accepts new segments',
     (loss) => {
       const { world } = without(loss);
       expect(world.engine.damaged()).toEqual([1, 2]);
@@ -198,7 +198,7 @@ describe('An arena that is not there', () => {
   );
 
   test.each<Loss>(['cannot be opened', 'is missing'])(
-    'since it %s gives no blocks to others when what it held is deleted',
+    'that %s does not have its blocks reused when its replicas are deleted',
     (loss) => {
       const { world } = without(loss);
       for (const id of [1, 2]) world.engine.deleteReplica(segmentId(id));
@@ -210,7 +210,7 @@ describe('An arena that is not there', () => {
     },
   );
 
-  test('and can be opened again has what it had', () => {
+  test('has all its data once it can be opened again', () => {
     const { world, trouble } = without('cannot be opened');
     trouble.open = null;
     restart(world);
@@ -219,7 +219,7 @@ describe('An arena that is not there', () => {
 });
 
 describe('A disk without space', () => {
-  test('can still give what is only staged, and that is no damage', () => {
+  test('still serves staged records, and reports no damage', () => {
     const { world, trouble } = troubled();
     const replica = world.create(1);
     replica.append(makeBatch(0), LEADER);
@@ -234,7 +234,7 @@ describe('A disk without space', () => {
     expect(replica.read(offset(1), ALL, MIB).bytes).toEqual(makeBatch(1));
   });
 
-  test('does the same when it is read-only', () => {
+  test('also serves staged records when it is read-only', () => {
     const { world } = troubled();
     const replica = world.create(1);
     replica.append(makeBatch(0), LEADER);
@@ -285,7 +285,7 @@ describe('A sync that has failed', () => {
     return world;
   }
 
-  test('is not undone by a restart: what counts then survives a loss of power', () => {
+  test('is not hidden by a restart: the recovered data survives a power failure', () => {
     const world = restarted();
     const known = [world.replica(1).durableTail, world.replica(1).fenceEpoch];
     expect(known).toEqual([2, 7]);
@@ -378,7 +378,7 @@ describe('A sync that has failed', () => {
     expect(world.replica(1).fenceEpoch).toBe(0);
   });
 
-  test('is met by a sync aside and by that of the group, both', () => {
+  test('is reported once on each open handle of the file', () => {
     const world = new StorageWorld(1, NO_FAULTS);
     const [path] = world.disk.paths().filter((name) => name.includes('arena-'));
     const group = world.disk.open(path!);
@@ -413,7 +413,7 @@ test('A new arena whose name cannot be made durable turns the disk read-only, an
   expect(world.replica(1).durableTail).toBe(1);
 });
 
-test('A mark that is due late is not written into the blocks of a deleted replica', () => {
+test('A delayed mark is not written into the blocks of a deleted replica', () => {
   const world = new StorageWorld(1, NO_FAULTS);
   world.create(1).append(makeBatch(0), LEADER);
   const { writes } = world.disk.counts;

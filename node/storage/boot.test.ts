@@ -62,7 +62,7 @@ class Boots {
 }
 
 describe('a boot', () => {
-  test('that is not known to be registered is tried again; else the next one begins', () => {
+  test('that is not known to be registered is retried; else the next one begins', () => {
     const boots = new Boots(1, NO_FAULTS);
     const first = boots.open().identity;
     boots.crash();
@@ -78,7 +78,7 @@ describe('a boot', () => {
     expect(next.bootNonce).not.toBe(first.bootNonce);
   });
 
-  test('of an intact disk is never refused, wherever and however often it crashes', () => {
+  test('of an intact disk is never rejected, wherever and however often it crashes', () => {
     let lost = 0;
     for (const seed of testSeeds(30)) {
       const boots = new Boots(seed);
@@ -98,7 +98,7 @@ describe('a boot', () => {
     expect(lost).toBeGreaterThan(10);
   });
 
-  test('of a disk that was put back is refused, however often a supervisor starts it', () => {
+  test('of a disk that was rolled back is rejected, however often a supervisor starts it', () => {
     const boots = new Boots(1, NO_FAULTS);
     expect(boots.boot()).toBe(true);
     const image = boots.disk.snapshotState();
@@ -115,7 +115,7 @@ describe('a boot', () => {
     expect(boots.boot()).toBe(false);
   });
 
-  test('of one of two clones is refused: the nonce tells them apart', () => {
+  test('of one of two clones is rejected: the nonce tells them apart', () => {
     const boots = new Boots(1, NO_FAULTS);
     expect(boots.boot()).toBe(true);
     const image = boots.disk.snapshotState();
@@ -129,7 +129,7 @@ describe('a boot', () => {
     expect(boots.register(other)).toBe(false);
   });
 
-  test('has block epochs of its own, also when it is tried again', () => {
+  test('has block epochs of its own, also when it is retried', () => {
     const boots = new Boots(1, NO_FAULTS);
     const seen = new Set<number>();
     for (let start = 0; start < 4; start += 1) {

@@ -118,7 +118,7 @@ describe('one damaged byte', () => {
     expect(tally(await damageEach(SUPERBLOCK_PATH, 4096, 4192))).toEqual({ harmless: 96 });
   });
 
-  test('a torn superblock never loses a boot that went on', () => {
+  test('a torn superblock never loses a completed boot', () => {
     for (const seed of testSeeds(40)) {
       const world = new StorageWorld(seed);
       for (let boot = 2; boot < 5; boot += 1) {
@@ -136,7 +136,7 @@ describe('one damaged byte', () => {
     expect(() => world.open()).toThrow('both superblocks are damaged');
   });
 
-  test('in the catalog refuses the disk', async () => {
+  test('in the catalog rejects the disk', async () => {
     // Mark, CREATE, ALLOCATE, mark, FENCE; behind them is a mark that proves them.
     const sizes = 32 + 72 + 56 + 32 + 40;
     expect(tally(await damageEach(CATALOG_PATH, 0, sizes))).toEqual({ refused: sizes });
@@ -160,7 +160,7 @@ describe('one damaged byte', () => {
     });
   });
 
-  test('in a digest that continues nothing ends the good part', () => {
+  test('in the digest chain ends the valid prefix', () => {
     const { world } = inFlight();
     const file = world.disk.open(arenaPath(0));
     const bytes = new Uint8Array(101);
@@ -175,7 +175,7 @@ describe('one damaged byte', () => {
     expect([world.replica(1).tail, world.replica(1).damage]).toEqual([1, null]);
   });
 
-  test('in an unsynced group cuts it off for ever, also when a part is sent again', () => {
+  test('in an unsynced group truncates it permanently, even if a part is resent', () => {
     const { world } = inFlight();
     const second = 128 + frameBytes(BATCHES[0]?.length ?? 0);
     world.disk.rot(arenaPath(0), second + 10);
@@ -188,7 +188,7 @@ describe('one damaged byte', () => {
     expect(world.replica(1).tail).toBe(2);
   });
 
-  test('is found while running, too, and named at the read', () => {
+  test('is also detected at runtime, and reported by the read', () => {
     const world = new StorageWorld(1, NO_FAULTS);
     world.create(1);
     for (const batch of BATCHES) world.replica(1).append(batch, LEADER);
@@ -202,7 +202,7 @@ describe('one damaged byte', () => {
     expect(errors).toEqual(['CORRUPT_SEGMENT']);
   });
 
-  test('leaves what is before it, and that is known by its end and digest: the lowest damage counts', () => {
+  test('keeps the prefix before the first damage, with its end and digest', () => {
     const world = new StorageWorld(1, NO_FAULTS);
     const replica = world.create(1);
     const batches = Array.from({ length: 50 }, (_, i) => makeBatch(i, { text: 'x', bytes: 100 }));

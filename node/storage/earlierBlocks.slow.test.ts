@@ -88,7 +88,7 @@ function unread(world: StorageWorld): number[] {
 }
 
 describe('a start', () => {
-  test('reads the same of a log that has one block more', () => {
+  test('reads no more when a log has one more block', () => {
     const world = filled();
     const reads = readsOfStart(world);
     expect(reads).toBeGreaterThan(0);
@@ -97,7 +97,7 @@ describe('a start', () => {
     expect(readsOfStart(world)).toBe(reads);
   });
 
-  test('leaves everything where it is found: by offset, by time, by digest', () => {
+  test('keeps all lookups working: by offset, timestamp and digest', () => {
     const world = filled();
     const before = sayings(world);
     world.crash();
@@ -108,7 +108,7 @@ describe('a start', () => {
   });
 });
 
-test('a log keeps its own index only of what has no mark yet', () => {
+test('a log keeps an index in memory only for blocks without a mark', () => {
   const world = filled();
   const { index } = world.log(1);
   expect(index.count).toBe(0);
@@ -117,7 +117,7 @@ test('a log keeps its own index only of what has no mark yet', () => {
   expect(unread(world)).toEqual([]);
 });
 
-test('of much data, the start of each block and a limited number of indexes are kept', () => {
+test('a large log keeps the start of each block, and a bounded number of indexes', () => {
   const BLOCKS_COUNT = 20_000; // 80 GB
   const ENTRIES_PER_BLOCK = 4;
   const blocks = Array.from({ length: BLOCKS_COUNT }, (_, i) => {
@@ -154,7 +154,7 @@ test('of much data, the start of each block and a limited number of indexes are 
   expect(blockIndexes.size).toBe(8192);
 });
 
-test('many readers of a log read each block of it once to find their places', () => {
+test('many readers of a log scan each block only once to find their offsets', () => {
   const world = filled(12 * BATCHES_PER_BLOCK);
   world.crash();
   const readAll = (): number => {
@@ -168,7 +168,7 @@ test('many readers of a log read each block of it once to find their places', ()
   expect(readAll()).toBeLessThan(first / 4);
 });
 
-describe('damage in what a start has passed over', () => {
+describe('damage in blocks that the startup skipped', () => {
   test('of a batch is found when it is read, and costs the rest of its block', () => {
     const world = filled();
     world.rot(1, 3, BLOCK_DATA_START + 50 * FRAME_BYTES + 12);

@@ -42,7 +42,7 @@ describe('Engine', () => {
     expect(() => replica.append(other, LEADER)).toThrow('its tail is 6000');
   });
 
-  test('gives back what was appended, before and after a restart', async () => {
+  test('returns what was appended, before and after a restart', async () => {
     const world = new StorageWorld(1, NO_FAULTS);
     const replica = world.create(7, 100);
     const batches = [
@@ -109,7 +109,7 @@ describe('Engine', () => {
     expect(same(concatBytes(parts), concatBytes(batches))).toBe(true);
   });
 
-  test('refuses what does not fit: token, fence, gap, damage, size; accepts a repeat', () => {
+  test('rejects a wrong token, fence, gap, damage or size, and accepts a duplicate', () => {
     const world = new StorageWorld(1, NO_FAULTS);
     const replica = world.create(1);
     const first = makeBatch(0, { count: 2 });
@@ -176,7 +176,7 @@ describe('Engine', () => {
     }
   });
 
-  test('finds a batch by its first time where the highest was left out', () => {
+  test('finds a batch by its base timestamp if its maximum is unset', () => {
     const world = new StorageWorld(1, NO_FAULTS);
     const replica = world.create(1);
     for (let i = 0; i < 3; i += 1) {
@@ -191,7 +191,7 @@ describe('Engine', () => {
     expect(found()).toEqual([0, 2, null]);
   });
 
-  test('turns read-only for good at a failed sync or write, and goes on reading', () => {
+  test('turns read-only permanently at a failed sync or write, and continues reading', () => {
     for (const failing of ['failSyncs', 'failWrites'] as const) {
       const world = new StorageWorld(1, NO_FAULTS);
       const replica = world.create(1);
@@ -215,7 +215,7 @@ describe('Engine', () => {
     }
   });
 
-  test('refuses appends on a full disk, keeps what it has, and goes on when there is space', () => {
+  test('rejects appends on a full disk, keeps what it has, and continues when there is space', () => {
     const world = new StorageWorld(1, { ...NO_FAULTS, capacityBytes: 52 * MIB });
     const batch = (i: number) => makeBatch(i, { bytes: 900_000, text: `n${i}` });
     world.create(1);
@@ -252,7 +252,7 @@ describe('Engine', () => {
     expect(world.engine.usage().usedBytes).toBe(0);
   });
 
-  test('a disk that cannot say how much is free has failed, and what it has is still read', () => {
+  test('a disk that cannot report its free space has failed, but stays readable', () => {
     const world = new StorageWorld(1, NO_FAULTS);
     world.create(1).append(makeBatch(0), LEADER);
     world.clock.run();
@@ -284,7 +284,7 @@ describe('Engine', () => {
     expect(replica.append(makeBatch(10), LEADER)).toBe(11);
   });
 
-  test('bounds what waits for the disk', () => {
+  test('bounds pending writes', () => {
     const world = new StorageWorld(1, NO_FAULTS);
     const replica = world.create(1);
     const fill = () => {
@@ -295,7 +295,7 @@ describe('Engine', () => {
     replica.append(makeBatch(replica.tail), LEADER);
   });
 
-  test('refuses a directory that is in use, foreign, emptied, unformatted or formatted already', () => {
+  test('rejects a directory that is in use, foreign, emptied, unformatted or formatted already', () => {
     const world = new StorageWorld(1, NO_FAULTS);
     const { disk, clock, random } = world;
     expect(() => openStorage({ disk, clock, random })).toThrow('Cannot lock');
@@ -309,7 +309,7 @@ describe('Engine', () => {
     expect(() => openStorage({ disk, clock, random })).toThrow('it has not been formatted');
   });
 
-  test('takes little when fresh, and idle replicas take no block', () => {
+  test('uses little space when new, and no block for an idle replica', () => {
     const clock = new ManualClock();
     const random = new SeededRandom(1);
     const disk = new SimDisk({ random, clock, faults: NO_FAULTS });

@@ -122,7 +122,7 @@ test('headers and marks of blocks survive damage', () => {
   });
 });
 
-test('frames survive damage, with a right checksum, too', () => {
+test('frames survive damage, with a valid checksum, too', () => {
   const batch = makeBatch(100, { count: 3 });
   const size = frameBytes(batch.length);
   const input = new Uint8Array(size);

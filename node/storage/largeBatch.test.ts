@@ -75,7 +75,7 @@ describe('a batch larger than a chunk', () => {
     expect(world.replica(1).damage).toBeNull();
   });
 
-  test('is cut off when it was not, and leaves its block to what follows', () => {
+  test('is truncated if it was not durable, and its block is reused', () => {
     const world = new StorageWorld(3);
     world.create(1).append(makeBatch(0), LEADER);
     world.clock.run();
@@ -94,7 +94,7 @@ describe('a batch larger than a chunk', () => {
     expect(readAll(world.replica(1), MIB).length).toBeGreaterThan(11 * MIB);
   });
 
-  test('rot anywhere in it is found by the scrub', () => {
+  test('is checked for bit rot throughout by the scrub', () => {
     const { world } = filled();
     const { blocks } = world.log(1).record;
     const index = blocks.findIndex(({ end }) => end > 2 * BLOCK_SPAN);
@@ -105,7 +105,7 @@ describe('a batch larger than a chunk', () => {
     expect(world.replica(1).damage).not.toBeNull();
   });
 
-  test('takes free chunks side by side, and gives them back', () => {
+  test('uses adjacent free chunks, and frees them', () => {
     const { world } = filled();
     const { allocatedBytes, usedBytes } = world.engine.usage();
     world.engine.deleteReplica(segmentId(1));
@@ -119,7 +119,7 @@ describe('a batch larger than a chunk', () => {
     expect(world.engine.usage().allocatedBytes).toBeLessThanOrEqual(allocatedBytes + CHUNK_BYTES);
   });
 
-  testInFull('may have all that a frame of a client can hold, and no more', () => {
+  testInFull('may be as large as a client frame, and no larger', () => {
     const world = new StorageWorld(1, NO_FAULTS);
     const replica = world.create(1);
     const overhead = makeBatch(0, { bytes: 60 * MIB }).length - 60 * MIB;
@@ -133,7 +133,7 @@ describe('a batch larger than a chunk', () => {
   });
 });
 
-test('only a disk that has had a large batch is closed to builds that do not know them', () => {
+test('only a disk that has stored a large batch is incompatible with older builds', () => {
   const world = new StorageWorld(1, NO_FAULTS);
   const replica = world.create(1);
   replica.append(makeBatch(0, { bytes: 3 * MIB }), LEADER);

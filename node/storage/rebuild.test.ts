@@ -59,7 +59,7 @@ function isWhole(world: StorageWorld): boolean {
 }
 
 describe('Rebuild', () => {
-  test('takes the place of the damaged copy, whose blocks become free, and outlives a restart', () => {
+  test('takes the place of the damaged replica, whose blocks become free, and outlives a restart', () => {
     const { world, sealed } = damagedWorld();
     const found: number[] = [];
     world.engine.onDamage((id) => found.push(id));
@@ -81,7 +81,7 @@ describe('Rebuild', () => {
     expect(found).toEqual([]);
   });
 
-  test('keeps the fence that the damaged copy has', () => {
+  test('keeps the fence that the damaged replica has', () => {
     const { world, sealed } = damagedWorld();
     const copy = rebuild(world, BATCHES);
     world.replica(1).fence(7, () => undefined);
@@ -91,7 +91,7 @@ describe('Rebuild', () => {
     expect(world.crash().replicas()[0]?.fenceEpoch).toBe(7);
   });
 
-  test('refuses what is not the sealed copy, and leaves the damaged one', () => {
+  test('rejects data that differs from the seal, and keeps the damaged replica', () => {
     const { world, sealed } = damagedWorld();
     const other = makeBatch(COUNT - 1, { text: 'another', bytes: 5000 });
     const wrong = rebuild(world, [...BATCHES.slice(0, -1), other]);
@@ -109,7 +109,7 @@ describe('Rebuild', () => {
     expect(() => copy.append(BATCHES[0]!)).toThrow('was stopped');
   });
 
-  test('ends with its replica, and frees what it took', () => {
+  test('ends when its replica is deleted, and frees its blocks', () => {
     const { world, sealed } = damagedWorld();
     const copy = rebuild(world, BATCHES);
     const errors: (string | undefined)[] = [];
@@ -121,7 +121,7 @@ describe('Rebuild', () => {
     expect(() => world.engine.beginRebuild(ID)).toThrow('has no replica');
   });
 
-  test('leaves the damaged copy or the whole one, wherever the power fails', () => {
+  test('leaves the damaged replica or the whole one, wherever the power fails', () => {
     const outcomes = { damaged: 0, whole: 0 };
     for (let seed = 0; seed < 30; seed += 1) {
       const { world, sealed } = damagedWorld(seed % 2 === 0 ? BODY : BLOCK_DATA_START + 20);
@@ -199,7 +199,7 @@ describe('scrub()', () => {
     }
   });
 
-  test('gives what it has read, so that the next slice begins behind it', () => {
+  test('returns its progress, so that the next slice continues from there', () => {
     const { world } = damagedWorld();
     const { bytes, nextOffset } = world.replica(1).scrub(offset(1), 10_000);
     expect(splitBatches(bytes)).toHaveLength(nextOffset - 1);

@@ -180,7 +180,7 @@ class Model {
 }
 
 describe('recovery', () => {
-  test('keeps every promise through crashes at any point', () => {
+  test('keeps every guarantee through crashes at any point', () => {
     for (const seed of testSeeds(effort(4, 20))) {
       const model = new Model(seed);
       try {

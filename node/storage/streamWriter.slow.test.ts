@@ -97,9 +97,12 @@ test.each([
   expect(cache.directBytes > before).toBe(isDirect);
 });
 
-test.each([{ directWrites: false }, { sync: 'none' as const }])('not with %j', (options) => {
-  expect(new Streaming(1, options).stream(14 * MIB)).toBe(0);
-});
+test.each([{ directWrites: false }, { sync: 'none' as const }])(
+  'no direct writes with %j',
+  (options) => {
+    expect(new Streaming(1, options).stream(14 * MIB)).toBe(0);
+  },
+);
 
 test('small appends stay in the page cache', () => {
   expect(new Streaming().stream(14 * MIB, 30 * KIB)).toBe(0);

@@ -19,7 +19,7 @@ describe('SyncPolicy', () => {
     expect(new SyncPolicy().blocks(appendCount, bytes, fileCount)).toBe(isBlocking);
   });
 
-  test('rests for one group after a stall, for ever more on a slow disk, and forgets it on a fast one', () => {
+  test('backs off from blocking syncs after a stall, longer on a slow disk, less on a fast one', () => {
     const policy = new SyncPolicy();
     const rest = (elapsedMs: number): number => {
       policy.onBlocked(elapsedMs);

@@ -30,7 +30,7 @@ test('a read from memory returns what a read from the disk does', () => {
   expect(reads.map(({ read }) => read())).toEqual(reads.map(({ result }) => result));
 });
 
-test('readers at the tail cause no reads, as far as the memory for them goes', () => {
+test('readers at the tail cause no disk reads, within the cache size', () => {
   const world = new StorageWorld();
   const replicas = Array.from({ length: 40 }, (_, index) => world.create(index + 1));
   const countServed = (at: number, bytes: number): number => {

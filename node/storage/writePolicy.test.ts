@@ -16,7 +16,7 @@ function directCount(policy: WritePolicy, costs: Record<WriteWay, number>): numb
   return count;
 }
 
-test('a quick page cache takes everything, however quick the device is', () => {
+test('a fast page cache gets all writes, however fast the device is', () => {
   expect(directCount(new WritePolicy(), { cached: 0.8, direct: 0.1 })).toBe(0);
 });
 
@@ -31,7 +31,7 @@ test('a slow page cache is also bypassed for a device that takes twice as long',
   expect(directCount(new WritePolicy(), { cached: 2, direct: 4 })).toBeGreaterThan(220);
 });
 
-test('a device that is much slower still gets only the trials', () => {
+test('a device that is much slower still gets only trial writes', () => {
   expect(directCount(new WritePolicy(), { cached: 2, direct: 8 })).toBeLessThanOrEqual(5);
 });
 

@@ -77,7 +77,7 @@ const BUGS: TrialBugs = {
   },
 };
 
-test('tiered storage keeps its promises, and each planted bug breaks one', async () => {
+test('tiered storage keeps its guarantees, and each planted bug breaks one', async () => {
   const modules = { TIERING_TRIALS: 'node/testing/tiering/tieringTrials.ts' };
   expect(await runTrials(modules, BUGS)).toEqual(allFound(TIERING_TRIALS, BUGS));
 });

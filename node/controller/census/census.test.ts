@@ -109,7 +109,7 @@ describe('countReplicas', () => {
     expect(redundant.map((disk) => disk.nodeId)).toEqual(nodes);
   });
 
-  test('names what only one disk has, then what is offline, and then what is lost', () => {
+  test('reports single-replica records, then offline ones, then lost ones', () => {
     const world = new World(6).lose(1, 2);
     const all = 't/0 offsets 0-199';
     const risks = world.count().disks.map(({ irreplaceable }) => rangesText(irreplaceable));
@@ -129,7 +129,7 @@ describe('countReplicas', () => {
   });
 
   test.each<Said>([{ 4: 'Down' }, { 4: 'Silent' }, { 4: { unlisted: [segmentId(1)] } }])(
-    'calls nothing lost that an unlisted copy may have: %j',
+    'reports no loss while an unlisted replica may have the records: %j',
     (said) => {
       const world = new World(6, 1).lose(1);
       world.ok({ type: 'PlanCopies', segmentId: segmentId(1), places: [place(4)] }).lose(2, 3);
@@ -182,7 +182,7 @@ describe('Laggards', () => {
   });
 });
 
-test('a count that takes long is unknown at first, and stands only until a disk changes', async () => {
+test('a slow count is unknown at first, and is cached only until a disk changes', async () => {
   const scenario = await Scenario.start({});
   const { cluster } = scenario;
   const { clock, parts } = scenario.metadataLeader();

@@ -36,7 +36,7 @@ function expectUntouched(scenario: Scenario, before: readonly SegmentRecord[]): 
 
 describe('a stall', () => {
   test.each(effort([1000], [600, 1000, 1500, 2500]))(
-    'of all nodes for %i ms kills nobody',
+    'of all nodes for %i ms gets no node declared dead',
     async (stallMs) => {
       const scenario = await Scenario.startSpread(PARTITION_COUNT);
       const before = openSegments(scenario.metadataLeader());
@@ -49,7 +49,7 @@ describe('a stall', () => {
   );
 
   test.each(effort([1500], [600, 1000, 1500, 2500]))(
-    'of the metadata leader for %i ms costs at most what it leads itself',
+    'of the metadata leader for %i ms fails over at most its own segments',
     async (stallMs) => {
       const scenario = await Scenario.startSpread(PARTITION_COUNT);
       const stalled = scenario.metadataLeader();
@@ -84,7 +84,7 @@ const SILENT_MS = SIM_TIMING.leaseMs + 1.5 * PASS_INTERVAL_MS;
 const UNHEARD_MS = SIM_TIMING.sessionTimeoutMs + 2 * PASS_INTERVAL_MS;
 
 describe('an election', () => {
-  test('finds who died with the leadership before a session time-out is over', async () => {
+  test('detects the death of the former leader before the session timeout', async () => {
     const scenario = await Scenario.startSpread(PARTITION_COUNT);
     const before = openSegments(scenario.metadataLeader());
     const killed = await killLeader(scenario);
@@ -95,7 +95,7 @@ describe('an election', () => {
     await scenario.cluster.runUntil(isOver, SILENT_MS);
   });
 
-  test('gives who answers Raft a whole session time-out for a heartbeat, and no more', async () => {
+  test('gives a node that responds to Raft exactly one session timeout to send a heartbeat', async () => {
     const scenario = await Scenario.startSpread(PARTITION_COUNT);
     const before = openSegments(scenario.metadataLeader());
     for (const { parts } of scenario.running()) {
@@ -112,7 +112,7 @@ describe('an election', () => {
   });
 
   test.each(effort([300], [100, 300, 450]))(
-    'costs no segment of a leader that lives when the new leader stalls for %i ms',
+    "fails over no live leader's segment when the new leader stalls for %i ms",
     async (stallMs) => {
       const scenario = await Scenario.startSpread(PARTITION_COUNT);
       const before = openSegments(scenario.metadataLeader());
@@ -130,7 +130,7 @@ describe('an election', () => {
   );
 
   test.each(effort([37, 148], [0, 37, 74, 111, 148, 185]))(
-    'costs no segment of a leader that lives, %i ms after a heartbeat',
+    "fails over no live leader's segment, %i ms after a heartbeat",
     async (afterMs) => {
       const scenario = await Scenario.startSpread(PARTITION_COUNT);
       await scenario.cluster.run(afterMs);
@@ -142,7 +142,7 @@ describe('an election', () => {
     },
   );
 
-  test('of which a node that has just come back is a part costs none either', async () => {
+  test("fails over no live leader's segment just after another node has restarted", async () => {
     const scenario = await Scenario.startSpread(PARTITION_COUNT);
     const second = scenario.metadataLeader();
     const [first, third] = scenario.cluster.machines.filter((machine) => machine !== second);
@@ -157,7 +157,7 @@ describe('an election', () => {
   });
 });
 
-test('who is back keeps the segments whose recovery has not begun', async () => {
+test('a node that returns keeps the segments whose recovery has not begun', async () => {
   const scenario = await Scenario.startSpread(3 * (RECOVERY_COUNT_MAX + 10));
   const leader = scenario.metadataLeader();
   const stalled = scenario.running().find((machine) => machine !== leader)!;
@@ -172,11 +172,11 @@ test('who is back keeps the segments whose recovery has not begun', async () => 
   expect(recovered()).toHaveLength(RECOVERY_COUNT_MAX);
 });
 
-describe('a change of the session time-out that goes from node to node', () => {
+describe('a rolling change of the session timeout', () => {
   test.each([
     ['longer', '30s'],
     ['shorter', '200ms'],
-  ])('to a %s one takes nobody who runs for dead', async (_, sessionTimeout) => {
+  ])('to a %s one declares no running node dead', async (_, sessionTimeout) => {
     const scenario = await Scenario.startSpread(PARTITION_COUNT);
     const { cluster } = scenario;
     const last = scenario.metadataLeader();

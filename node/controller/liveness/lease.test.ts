@@ -34,7 +34,7 @@ async function expectLapsed(scenario: Scenario, node: Machine): Promise<void> {
   expect(node.parts!.session.isFresh).toBe(false);
 }
 
-describe('of a node that is cut off', () => {
+describe('the lease of a node that is cut off', () => {
   test.each([0, 70, 140])('right after a transfer of the leadership, at %i ms', async (afterMs) => {
     const scenario = await Scenario.startSpread(9);
     await scenario.cluster.run(afterMs);
@@ -111,7 +111,7 @@ test('a node that is back continues until it knows that it is replaced', async (
   expect(statesAt(node)).not.toContain('OPEN');
 });
 
-test('a leader that has proposed an end names none: it may have a successor', async () => {
+test('a leader that has proposed a seal reports no log end, since it may have a successor', async () => {
   const scenario = await Scenario.start({});
   await scenario.write(3);
   const { segments, session } = scenario.leader().parts!;

@@ -25,7 +25,7 @@ function liveBy({ disks }: MutableMetadata, sessionTimeoutMs: number): void {
   disks.set(ONE.diskId, { ...disks.get(ONE.diskId)!, sessionTimeoutMs });
 }
 
-test('a node is alive for a time-out after each heartbeat, and after an election', async () => {
+test('a node is alive for a timeout after each heartbeat, and after an election', async () => {
   const { scheduler, sessions, metadata } = start();
   sessions.begin(metadata, new Set());
   await scheduler.run(999);
@@ -41,7 +41,7 @@ test('a node is alive for a time-out after each heartbeat, and after an election
   expect([sessions.aliveNodeIds(), sessions.drainingNodeIds()]).toEqual([[], []]);
 });
 
-test('a node that Raft sends to after an election is alive for a part of a time-out, unless it answers', async () => {
+test('after an election, a Raft peer gets only part of a timeout, unless it responds', async () => {
   const { scheduler, sessions, metadata } = start();
   const server = serverId(ONE.nodeId, ONE.diskId);
   const isAliveAt = async (atMs: number): Promise<boolean> => {
@@ -68,7 +68,7 @@ test('a node that Raft sends to after an election is alive for a part of a time-
   expect([await isAliveAt(5003), await isAliveAt(5005)]).toEqual([true, false]);
 });
 
-test('a node has the time-out that it registered with, also when it starts again with another one', async () => {
+test('a node has the timeout that it registered with, also when it starts again with another one', async () => {
   const { scheduler, sessions, metadata } = start(2);
   const aliveAt = async (atMs: number): Promise<readonly number[]> => {
     await scheduler.run(atMs);
@@ -89,7 +89,7 @@ test('a node has the time-out that it registered with, also when it starts again
   expect([await aliveAt(61_000), await aliveAt(61_003)]).toEqual([[1], []]);
 });
 
-test('time that this node has slept through is not counted, and adds nothing to what was heard since', async () => {
+test('a stall of this node does not count as silence, nor extend later heartbeats', async () => {
   const { scheduler, sessions, metadata } = start();
   sessions.heard(BEAT, metadata);
   await scheduler.run(5300);
@@ -125,7 +125,7 @@ describe('isStuck()', () => {
     return { scheduler, sessions, metadata, beat };
   }
 
-  test('once a node that is heard of lacks for long what was committed, until it has applied it', async () => {
+  test('is true while a live node has long failed to apply committed entries', async () => {
     const { sessions, beat } = await startBeating();
     sessions.committed(logIndex(11));
     expect(await beat(10, STUCK_MS)).toBe(false); // it was due with the first of these heartbeats
@@ -137,7 +137,7 @@ describe('isStuck()', () => {
     expect(await beat(11, INTERVAL_MS)).toBe(true);
   });
 
-  test('not while nothing is committed, or while it keeps up from afar', async () => {
+  test('is false while nothing is committed, or the node follows with a steady lag', async () => {
     const { sessions, beat } = await startBeating();
     expect(await beat(10, 2 * STUCK_MS)).toBe(false);
     for (let index = 11; index < 40; index += 1) {
@@ -146,7 +146,7 @@ describe('isStuck()', () => {
     }
   });
 
-  test('not for what the leader slept through, and not by the word of the leader before', async () => {
+  test('ignores stalls of the leader, and what was observed before an election', async () => {
     const { scheduler, sessions, metadata, beat } = await startBeating();
     sessions.committed(logIndex(11));
     await beat(10, INTERVAL_MS);
@@ -159,7 +159,7 @@ describe('isStuck()', () => {
     expect(await beat(10, STUCK_MS)).toBe(false);
   });
 
-  test('not sooner than a node that is silent counts as dead', async () => {
+  test('is not true before a silent node would be declared dead', async () => {
     const { scheduler, sessions, metadata } = start();
     const sessionTimeoutMs = 3 * STUCK_MS;
     liveBy(metadata, sessionTimeoutMs);
@@ -174,7 +174,7 @@ describe('isStuck()', () => {
   });
 });
 
-test('a heartbeat of another boot or another disk is not that node', () => {
+test('a heartbeat from another boot or disk does not count for the node', () => {
   const { sessions, metadata } = start();
   expect(sessions.heard({ ...BEAT, bootEpoch: 2 }, metadata)).toBe(false);
   expect(sessions.heard({ ...BEAT, diskId: 'e'.repeat(32) }, metadata)).toBe(false);
@@ -182,7 +182,7 @@ test('a heartbeat of another boot or another disk is not that node', () => {
   expect(sessions.isAlive(ONE.nodeId)).toBe(false);
 });
 
-test('of more damaged copies than nodes are told of, some of each node are named', () => {
+test('a truncated list of damaged replicas includes some of each node', () => {
   const { sessions, metadata } = start(6);
   const count = 6 * DAMAGED_IDS_MAX;
   expect(count).toBeGreaterThan(DAMAGED_TOLD_MAX);
@@ -218,18 +218,18 @@ describe('mayStillLead()', () => {
     return { sessions, metadata: cluster.state, segment: () => cluster.segment(1), mayAt };
   }
 
-  test('for as long as the leader before may have given a lease', async () => {
+  test('is true while a lease from the previous leader may be valid', async () => {
     const { mayAt } = startLed();
     expect([await mayAt(799), await mayAt(801)]).toEqual([true, false]);
   });
 
-  test('for as long as the lease of a node with another session time-out', async () => {
+  test('uses the lease duration of a node with another session timeout', async () => {
     const { metadata, mayAt } = startLed();
     liveBy(metadata, 30_000);
     expect([await mayAt(23_999), await mayAt(24_001)]).toEqual([true, false]);
   });
 
-  test('for a lease from each heartbeat on', async () => {
+  test('is true for one lease after each heartbeat', async () => {
     const { sessions, metadata, mayAt } = startLed();
     await mayAt(500);
     sessions.heard(BEAT, metadata);
@@ -238,13 +238,13 @@ describe('mayStillLead()', () => {
     expect(await mayAt(1400)).toBe(true);
   });
 
-  test('not once it has applied what was decided', async () => {
+  test('is false once the node has applied the decision', async () => {
     const { sessions, metadata, mayAt } = startLed();
     sessions.heard(knows, metadata);
     expect(await mayAt(1)).toBe(false);
   });
 
-  test('for one lease more when it lives, does not apply it, and gets no lease any more', async () => {
+  test('is true for one more lease if a live node does not apply it, and gets no renewal', async () => {
     const { sessions, metadata, segment, mayAt } = startLed();
     sessions.heard(BEAT, metadata);
     await mayAt(500);
@@ -260,7 +260,7 @@ describe('mayStillLead()', () => {
     expect(sessions.isWithheld(knows)).toBe(false);
   });
 
-  test('not once a later process has the disk', async () => {
+  test('is false once a later process has the disk', async () => {
     const { sessions, metadata, mayAt } = startLed();
     const { diskId } = ONE;
     metadata.disks.set(diskId, { ...metadata.disks.get(diskId)!, bootEpoch: 2 });
@@ -268,7 +268,7 @@ describe('mayStillLead()', () => {
     expect(await mayAt(1)).toBe(false);
   });
 
-  test('also while another disk has its place', async () => {
+  test("stays true while another disk has replaced the node's disk", async () => {
     const { sessions, metadata, mayAt } = startLed();
     await mayAt(500);
     sessions.heard(BEAT, metadata);

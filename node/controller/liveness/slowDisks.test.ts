@@ -37,7 +37,7 @@ describe('SlowDisks', () => {
     expect(noted(new SlowDisks(), times, 10 * SLOW_AFTER_MS)).toBe(false);
   });
 
-  test('keeps one until it has been clearly faster for a while, or says nothing', () => {
+  test('keeps one until it has been clearly faster for a while, or stops reporting', () => {
     const disks = new SlowDisks();
     noted(disks, [300, 1, 1], SLOW_AFTER_MS);
     expect(noted(disks, [SLOW_MS_MIN - 1, 1, 1], 2 * FAST_AFTER_MS)).toBe(true);
@@ -47,7 +47,7 @@ describe('SlowDisks', () => {
   });
 });
 
-test('a node whose disk turns slow leads nothing any more, and takes part where it is needed', async () => {
+test('a node whose disk turns slow stops leading, and is a replica only where needed', async () => {
   const scenario = await Scenario.start({});
   await scenario.write(3);
   const slow = scenario.leader();

@@ -20,7 +20,7 @@ async function startRolling(): Promise<Scenario> {
 }
 
 describe('where syncs of the Raft log hang', () => {
-  test.each([0, 1])('on follower %i, others lead what it is to lead', async (at) => {
+  test.each([0, 1])('on follower %i, other nodes take over its segments', async (at) => {
     const scenario = await startRolling();
     const { cluster } = scenario;
     const leader = scenario.metadataLeader();
@@ -47,7 +47,7 @@ describe('where syncs of the Raft log hang', () => {
     expect(scenario.read(stuck)).toEqual(values(58));
   });
 
-  test('on the metadata leader, another one leads them', async () => {
+  test('on the metadata leader, another node takes over', async () => {
     const scenario = await startRolling();
     const stuck = scenario.metadataLeader();
     stuck.disk.hangSyncs('raft');
@@ -57,7 +57,7 @@ describe('where syncs of the Raft log hang', () => {
     expect(scenario.segment().leader.nodeId).not.toBe(stuck.nodeId);
   });
 
-  test('the metadata are handed to another node', async () => {
+  test('the metadata leadership moves to another node', async () => {
     const scenario = await startRolling();
     const { raft, controller } = scenario.metadataLeader().parts!;
     const { id, configuration } = raft.status();
@@ -88,7 +88,7 @@ describe('where syncs of the Raft log hang', () => {
   });
 });
 
-test('a node whose disk has turned slow gives the metadata to another one', async () => {
+test('a node whose disk has turned slow transfers the metadata leadership', async () => {
   const scenario = await startRolling();
   const slow = scenario.metadataLeader();
   slow.disk.faults = {

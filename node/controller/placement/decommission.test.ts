@@ -105,7 +105,7 @@ describe('a node that is decommissioned', () => {
   });
 });
 
-test('a node that joins empty gets copies from the others, until it comes to rest', async () => {
+test('a node that joins empty gets replicas from the others, until balancing converges', async () => {
   const scenario = await Scenario.start({ nodeCount: 5, maxSegmentEntries: 20 });
   const { cluster } = scenario;
   const joining = cluster.machines[4]!;

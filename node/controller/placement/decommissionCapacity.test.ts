@@ -47,7 +47,7 @@ test.each([
   ['is full', [GOOD, GOOD, GOOD, FULL], 3],
   ['is nearly full', [GOOD, GOOD, GOOD, NEARLY_FULL], 3],
   ['has room for one segment only', [GOOD, GOOD, GOOD, SMALL], 1],
-] as const)('it is refused when the only node without copies %s', async (_, spaces, count) => {
+] as const)('it is rejected when the only node without replicas %s', async (_, spaces, count) => {
   await expect(leave(spaces)).rejects.toMatchObject({
     code: 'DISK_FULL',
     message: expect.stringContaining(`lack free space for ${count} of its 3 segments`),

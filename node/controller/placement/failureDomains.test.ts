@@ -102,7 +102,7 @@ test('the greedy choice is the best of all ensembles, and is never rolled', () =
   );
 });
 
-test('spreading and balancing together come to rest at the best spread', () => {
+test('spreading and balancing together converge on the best spread', () => {
   fc.assert(
     fc.property(aLayout, (layout) => {
       const cluster = clusterOf(8);

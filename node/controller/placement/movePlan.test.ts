@@ -88,7 +88,7 @@ const someSizes = fc.array(aSize, { maxLength: 40 });
 const someZones = fc.array(fc.constantFrom('a', 'b', 'c'), { minLength: 6, maxLength: 6 });
 
 describe('evenOut()', () => {
-  test('comes to rest with disks that are even, as far as sizes and zones allow', () => {
+  test('converges on balanced disks, as far as sizes and zones allow', () => {
     fc.assert(
       fc.property(someSizes, someZones, (sizes, zones) => {
         const cluster = clusterOf(sizes);
@@ -117,7 +117,7 @@ describe('evenOut()', () => {
 });
 
 describe('evacuation()', () => {
-  test('empties every node that leaves, whoever else does', () => {
+  test('empties every leaving node, also when several leave', () => {
     const some = fc.subarray([1, 2, 3, 4, 5, 6], { maxLength: 3 });
     fc.assert(
       fc.property(someSizes, someZones, some, (sizes, zones, leaving) => {
@@ -135,7 +135,7 @@ describe('evacuation()', () => {
     );
   });
 
-  test('goes to another zone than the other copies, and only where there is room', () => {
+  test('picks a zone without another replica, and only disks with free space', () => {
     const cluster = clusterOf([64 * MIB]);
     cluster.ok({ type: 'SetLeaving', nodeId: nodeId(1), isLeaving: true, nowMs: 1 });
     const world = { zones: ['c', 'a', 'b', 'a', 'b', 'c'], leaving: [1] };

@@ -95,7 +95,7 @@ describe('choosePlacement()', () => {
     ).toBe(1);
   });
 
-  test('a leader that was not avoided leads again when it leads least, and the next one in order among equals', () => {
+  test('reuses a leader that is not avoided if it leads least, and breaks ties in rotation', () => {
     const of = (...led: number[]): number => {
       const all = led.map((ledCount, index) => candidate(index + 1, { ledCount }));
       return choosePlacement(all, THREE, { leader: nodeId(2), isAvoided: false, order: [] }).leader
@@ -104,7 +104,7 @@ describe('choosePlacement()', () => {
     expect([of(1, 0, 1), of(1, 1, 1), of(1, 1, 0), of(0, 2, 1)]).toEqual([2, 3, 3, 1]);
   });
 
-  test('W7: fills up with disks that are only down, opens with fewer when there are fewer', () => {
+  test('W7: fills the ensemble with disks that are down, and shrinks it if too few exist', () => {
     const down = candidate(3, { isHealthy: false });
     expect(ids(choosePlacement([candidate(1), candidate(2), down], THREE, null).ensemble)).toEqual([
       1, 2, 3,
@@ -114,7 +114,7 @@ describe('choosePlacement()', () => {
     ]);
   });
 
-  test('takes full, nearly full and slow disks only where it needs them, and to lead last', () => {
+  test('uses full, nearly full and slow disks only if needed, and as leaders last', () => {
     const all = [
       candidate(1, { diskRank: 2 }),
       candidate(2, { copyCount: 9, ledCount: 9 }),
@@ -130,7 +130,7 @@ describe('choosePlacement()', () => {
     expect(() => choosePlacement([candidate(1), ...down], THREE, null)).toThrow('it needs 2');
   });
 
-  test('keeps its promises whatever the cluster looks like', () => {
+  test('keeps its invariants for any cluster', () => {
     const some = fc.record({
       zone: fc.constantFrom('', 'a', 'b'),
       isHealthy: fc.boolean(),
@@ -171,7 +171,7 @@ describe('choosePlacement()', () => {
   });
 });
 
-test('withSegment() counts what is planned as load, and not where it comes from', () => {
+test('withSegment() moves the load from the previous placement to the planned one', () => {
   const all = [candidate(1, { ledCount: 1 }), candidate(2), candidate(3)];
   const ensemble = [all[1]!.place, all[2]!.place];
   const after = withSegment(

@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import { Scenario } from '../testing/scenario.ts';
 
-test('A record is not acknowledged by a copy whose sync failed before a restart', async () => {
+test('A record is not acknowledged by a replica whose sync failed before a restart', async () => {
   const scenario = await Scenario.start({});
   const { cluster } = scenario;
   await scenario.write(40);

@@ -159,7 +159,7 @@ describe('run()', () => {
     expect(segment().state).toBe('RECOVERING');
   });
 
-  test('R3: one that most others contradict is UNKNOWN, and no replica of the seal', async () => {
+  test('R3: a member that most others contradict is UNKNOWN, and is left out of the seal', async () => {
     members = { 1: { tail: 10, digest: WRONG } };
     for (const node of [2, 3, 4]) members[node] = { tail: 10, afterMs: 2 };
     await settled(recovery.run(segment()));
@@ -175,14 +175,14 @@ describe('run()', () => {
     expect(segment().ensemble.map(({ nodeId }) => nodeId)).toEqual([2, 3, 6]);
   });
 
-  test('R5: a copy counts with the digest of the end only', async () => {
+  test('R5: a replica counts only if its digest at the end matches', async () => {
     members = { 1: { tail: 10 }, 2: { tail: 10 }, 3: { tail: 4, filledDigest: WRONG } };
     members[6] = { tail: 0 };
     await settled(recovery.run(segment()));
     expect(segment().ensemble.map(({ nodeId }) => nodeId)).toEqual([1, 2, 6]);
   });
 
-  test('nobody is put in the place of a leader that does not know of it', async () => {
+  test('does not seal before the old leader knows of the recovery', async () => {
     for (const node of [1, 2, 3]) members[node] = { tail: 10 };
     leaderKnowsMs = clock.monotonicMs() + LEADER_KNOWS_MS_MAX - 100;
     await settled(recovery.run(segment()));
@@ -190,7 +190,7 @@ describe('run()', () => {
     expect(segment().state).toBe('SEALED');
   });
 
-  test('a leader that lives and never hears of it gets no lease any more', async () => {
+  test('stops renewing the lease of a live leader that never learns of the recovery', async () => {
     for (const node of [1, 2, 3]) members[node] = { tail: 10 };
     const beganMs = clock.monotonicMs();
     leaderKnowsMs = Number.POSITIVE_INFINITY;
@@ -222,7 +222,7 @@ describe('runUnclean()', () => {
     members = { 6: { tail: 0 }, 7: { tail: 0 } };
   });
 
-  test('waits for every member: what a slow one has is not given up', async () => {
+  test("waits for every member, so that a slow one's records are kept", async () => {
     members = {
       ...members,
       1: { tail: 5 },
@@ -250,7 +250,7 @@ describe('runUnclean()', () => {
     expect(segment().state).toBe('RECOVERING');
   });
 
-  test('is the way out when members contradict each other, and says that it may lose', async () => {
+  test('resolves contradicting members, and reports the possible loss', async () => {
     members = { 1: { tail: 10 }, 2: { tail: 10, digest: WRONG }, 3: { tail: 4 }, 6: { tail: 0 } };
     expect(await unclean(null)).toMatchObject({ endOffset: 10, lossy: { from: 10 } });
     await unclean(10);
@@ -258,7 +258,7 @@ describe('runUnclean()', () => {
     expect(segment().ensemble.map(({ nodeId }) => nodeId)).toEqual([1, 3, 6]);
   });
 
-  test('takes what is sound of a damaged copy, when nothing better answers', async () => {
+  test('uses the intact part of a damaged replica if no better one responds', async () => {
     members = { ...members, 1: { tail: 9, isDamaged: true }, 2: { tail: 4 } };
     await expect(settled(recovery.run(segment()))).rejects.toMatchObject({
       code: 'REPLICA_UNKNOWN',
@@ -269,7 +269,7 @@ describe('runUnclean()', () => {
     expect(segment().ensemble.map(({ nodeId }) => nodeId)).toEqual([1, 2, 6]);
   });
 
-  test('reads an intact copy rather than a damaged one, whose answer is no evidence', async () => {
+  test('reads an intact replica rather than a damaged one, whose response is no evidence', async () => {
     members = { 6: { tail: 0 }, 1: { tail: 9, isDamaged: true }, 2: { tail: 9 }, 3: { tail: 4 } };
     expect(await unclean(null)).toMatchObject({ endOffset: 9, lossy: { from: 9 } });
     members[4] = { tail: 4 };

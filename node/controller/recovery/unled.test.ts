@@ -81,7 +81,7 @@ describe('a leader that cannot continue is replaced', () => {
     await scenario.write(10);
   });
 
-  test('a full disk is given its time to get room first', async () => {
+  test('a full disk first gets time to free space', async () => {
     const scenario = await Scenario.start({ maxSegmentEntries: 5 });
     await scenario.write(3);
     const next = scenario.cluster.machines[scenario.leader().nodeId % 3]!;
@@ -121,7 +121,7 @@ describe('segmentsToRecover()', () => {
     return due.some((segment) => segment.segmentId === last);
   }
 
-  test('takes what a node cannot lead, less and less often as long as nobody can', () => {
+  test('selects a segment that its node cannot lead, with exponential backoff', () => {
     expect(isDue(0, 0)).toBe(true);
     expect([isDue(1, 999), isDue(1, 1000)]).toEqual([false, true]);
     expect([isDue(3, 3999), isDue(3, 4000)]).toEqual([false, true]);

@@ -58,7 +58,7 @@ describe('by age', () => {
     expect(due({ retentionMs: 10_000 }, sealed, nowMs)).toEqual(expected);
   });
 
-  test('a time to come does not keep a segment for longer than the next one', () => {
+  test('a future timestamp does not keep a segment longer than the next one', () => {
     const ahead = [{ atMs: 2000 }, { atMs: 4e12 }, { atMs: 4000 }, { atMs: 9000 }];
     expect(due({ retentionMs: 10_000 }, ahead, 13_999)).toEqual(['age', 1, 100]);
     expect(due({ retentionMs: 10_000 }, ahead, 14_000)).toEqual(['age', 3, 300]);
@@ -70,7 +70,7 @@ describe('by age', () => {
     expect(due({ retentionMs: 10_000 }, behind, 60_000)).toEqual(['age', 2, 200]);
   });
 
-  test('forever is forever', () => {
+  test('unlimited retention deletes nothing', () => {
     expect(due({ retentionMs: UNLIMITED }, sealed, 1e15)).toBeNull();
     expect(due({}, sealed, 1e15)).toBeNull();
   });
@@ -88,7 +88,7 @@ describe('by size', () => {
     expect(due({ retentionBytes }, sealed, null)).toEqual(expected);
   });
 
-  test('what is not known yet counts as nothing', () => {
+  test('unknown sizes count as zero', () => {
     const unknown = [...sealed, { atMs: 9000 }];
     expect(due({ retentionBytes: 4000 }, unknown, null)).toBeNull();
     expect(due({ retentionBytes: 3000 }, unknown, null)).toEqual(['bytes', 1, 100]);
@@ -102,7 +102,7 @@ describe('by size', () => {
   });
 });
 
-test('many go in parts, until nothing is due although one is kept (ADR 0111)', () => {
+test('expires many segments in batches, and ends although one is kept (ADR 0111)', () => {
   const count = 2 * EXPIRED_COUNT_MAX + 7;
   const cluster = world(
     { retentionMs: 1000 },

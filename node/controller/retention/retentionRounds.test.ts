@@ -40,7 +40,7 @@ describe('retention', () => {
     expect(Math.max(...cluster.machines.map(copiesOn))).toBeLessThanOrEqual(2);
   });
 
-  test('by size goes by what the copies tell, whichever node does not answer', async () => {
+  test('by size uses the sizes that replicas report, whichever node is unresponsive', async () => {
     const scenario = await Scenario.start({ maxSegmentEntries: 10 });
     await scenario.write(45);
     const { cluster } = scenario;

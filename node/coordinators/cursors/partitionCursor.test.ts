@@ -177,8 +177,8 @@ describe('PartitionCursor, where records cannot be read,', () => {
   });
 });
 
-describe('PartitionCursor, with several takers,', () => {
-  test('blocks other takers while records are in flight', () => {
+describe('PartitionCursor, with several readers,', () => {
+  test('blocks other readers while records are in flight', () => {
     const { cursor } = cursorOver(6);
     expect(takeAsPeer(cursor, call(1, 0))).toEqual([0, 1]);
     expect([cursor.isFree(OTHER), cursor.isFree(HERE)]).toEqual([true, false]);
@@ -194,7 +194,7 @@ describe('PartitionCursor, with several takers,', () => {
     expect(third).toEqual([2]);
   });
 
-  test('redelivers unconfirmed records to the next taker first', () => {
+  test('redelivers unconfirmed records to the next reader first', () => {
     const { cursor, clock } = cursorOver(6);
     expect(takeAsPeer(cursor, call(1, 0))).toEqual([0, 1]);
     const mine = takeSome(cursor, 3, HERE);
@@ -218,7 +218,7 @@ describe('PartitionCursor, with several takers,', () => {
     expect(cursor.deliveredOffset).toBe(1);
   });
 
-  test('first redelivers the records of a restarted taker', () => {
+  test('first redelivers the records of a restarted reader', () => {
     const { cursor } = cursorOver(9);
     expect(takeAsPeer(cursor, call(7, 0))).toEqual([0, 1]);
     expect(takeAsPeer(cursor, call(8, 7))).toEqual([2, 3]);

@@ -42,7 +42,7 @@ test.each(['dies', 'is drained'])(
   },
 );
 
-test('a group that nobody has loaded yet is not taken for empty', async () => {
+test('a group that is not loaded yet is not reported as empty', async () => {
   await stablePair();
   await stage.failOver();
   expect(await stage.commit(stage.outsider, FIVE)).toBe(K.UNKNOWN_MEMBER_ID);

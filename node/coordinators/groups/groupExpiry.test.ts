@@ -80,20 +80,23 @@ test('retention deletes only groups without members and commits', async () => {
 test.each([
   { limit: 'count', text: '', groups: 100_000 },
   { limit: 'size', text: 'x'.repeat(4096), groups: 15_940 },
-])('at the $limit limit, the longest idle groups go after seven days', async ({ text, groups }) => {
-  const { state, logged, commit, passDays, fill } = stage();
-  fill('old', 101, text);
-  await passDays(1);
-  fill('young', Infinity, text);
-  expect(state.groups.size).toBe(groups);
-  expect([await commit('new'), await commit(SHARED_GROUP)]).toEqual(['LIMIT_REACHED', 'ok']);
-  await passDays(30);
-  expect(logged).toEqual([]);
-  expect(await commit('old0')).toBe('ok');
-  fill('youngest', Infinity, text);
-  expect(await Promise.all([commit('new'), commit('newer')])).toEqual(['ok', 'ok']);
-  expect(logged).toEqual(Array.from({ length: 100 }, (_, i) => `old${i + 1}`));
-});
+])(
+  'at the $limit limit, the longest idle groups are evicted after seven days',
+  async ({ text, groups }) => {
+    const { state, logged, commit, passDays, fill } = stage();
+    fill('old', 101, text);
+    await passDays(1);
+    fill('young', Infinity, text);
+    expect(state.groups.size).toBe(groups);
+    expect([await commit('new'), await commit(SHARED_GROUP)]).toEqual(['LIMIT_REACHED', 'ok']);
+    await passDays(30);
+    expect(logged).toEqual([]);
+    expect(await commit('old0')).toBe('ok');
+    fill('youngest', Infinity, text);
+    expect(await Promise.all([commit('new'), commit('newer')])).toEqual(['ok', 'ok']);
+    expect(logged).toEqual(Array.from({ length: 100 }, (_, i) => `old${i + 1}`));
+  },
+);
 
 test('level 2 keeps its limit and ids, and a negative offset deletes the committed one', async () => {
   const { cluster, state, commit, passDays, fill } = stage({ level: 2 });

@@ -163,7 +163,7 @@ test('a Kafka worker that reconnects uses no attempt on its former connection', 
 test.each([
   { limit: 5, expected: [100, 100, 100, 10, 1] },
   { limit: 2, expected: [100, 1] },
-])('a bad job takes no other with it in $limit attempts', async ({ limit, expected }) => {
+])('a bad job makes no other job fail in $limit attempts', async ({ limit, expected }) => {
   const { put, take } = await queue({ 'share.delivery.count.limit': limit });
   await put(...Array<string>(100).fill('good').with(37, 'bad'));
   const failedSizes = [];

@@ -8,7 +8,7 @@ import { maxGroupsAt } from '../../state/limits.ts';
 const WEEK_MS = 7 * 24 * 3_600_000;
 
 test.each(['shares', 'groupConfigs'] as const)(
-  'with too many %s, queues that nobody has polled for a week go',
+  'with too many %s, queues that nobody has polled for a week are evicted',
   async (table) => {
     const node = await new SecuredNode('off', { limits: { groupRetentionMs: 1 } }).start();
     const { metadata } = node;

@@ -11,7 +11,7 @@ const CASES = [1, 2, 3].flatMap((seed) => [
 ]);
 
 test.each(CASES)(
-  'a lock that $who has given up on is returned, and is no delivery (seed $seed)',
+  'a lock that $who has given up on is returned, and does not count as a delivery (seed $seed)',
   async ({ seed, stallMs }) => {
     const world = new QueueCluster(seed);
     await world.start();

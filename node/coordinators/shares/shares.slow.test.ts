@@ -167,7 +167,7 @@ test('backlogs that exceed the cache are not read again for each delivery', asyn
   spy.mockRestore();
 });
 
-test('a lock can be renewed, expires, and is then worthless; a return is no delivery', async () => {
+test('a lock can be renewed, and is invalid once expired; a return uses no attempt', async () => {
   const { put, take } = await queue({ 'share.record.lock.duration.ms': 1000 });
   await put('a');
   await (await take()).end('return');

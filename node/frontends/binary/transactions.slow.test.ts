@@ -99,7 +99,7 @@ test('a failed record aborts the transaction, even if nobody awaits it', async (
   expect(await world.wait(read(a))).toEqual([]);
 });
 
-test('a send with the wrong arguments says what it takes', async () => {
+test('a send with the wrong arguments says what it accepts', async () => {
   const client = connect();
   const topic = await create();
   const send = (first: unknown): Promise<void> =>

@@ -293,7 +293,7 @@ test('quotas throttle bytes and requests, and limit concurrent requests', async 
   expect(await statusOf('GET /topics', {}, ann)).toBe(200);
 });
 
-test('odd values in any field or parameter are never a bug', async () => {
+test('unusual values in any field or parameter cause no internal error', async () => {
   const odd: (string | number | object | null)[] = [
     null,
     -1,

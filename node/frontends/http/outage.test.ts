@@ -51,7 +51,7 @@ test('every segment that lacks a live replica counts once as under-replicated', 
   );
 });
 
-test('a node that is down is to be started with the seeds of the cluster', async () => {
+test('the advice for a node that is down has the seeds of the cluster', async () => {
   const http = await new HttpCluster('off', {
     nodeCount: 3,
     config: { metadataVoters: 3 },

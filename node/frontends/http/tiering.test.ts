@@ -36,7 +36,7 @@ test('reads, counts and relative positions cross the hole of a restore', async (
   client.abort();
 });
 
-test('aborted records in the object store are no lag for a group that stays before them', async () => {
+test('aborted records in the object store do not count as lag for a group that stays before them', async () => {
   const original = await new TieredCluster({ nodeCount: 1 }).start();
   await original.fill('orders', 5);
   const payer = new KafkaTransactor(original, 'payer', 2);

@@ -60,7 +60,7 @@ const find = async (filter: object, version = 3) => {
   );
 };
 
-test.each(VERSIONS)('rules are added, shown and removed in version %d', async (version) => {
+test.each(VERSIONS)('ACLs are added, shown and removed in version %d', async (version) => {
   const added = [
     READ,
     { ...READ, operation: 8 },
@@ -97,7 +97,7 @@ test.each(VERSIONS)('rules are added, shown and removed in version %d', async (v
   expect(rules()).toHaveLength(added.length - 1);
 });
 
-test('filters find what they find in Kafka', async () => {
+test('filters match the same ACLs as in Kafka', async () => {
   const named = (resourceName: string, resourcePatternType: number) => ({
     ...READ,
     resourceName,
@@ -140,7 +140,7 @@ test.each([
   [{ resourceName: '' }, 'no topic has a name like ""'],
   [{ ...CLUSTER, resourceName: 'other' }, 'the cluster is called kafka-cluster'],
   [{ ...CLUSTER, resourcePatternType: 4 }, 'the cluster has no name but *'],
-])('%j is refused, and the others are added', async (change, why) => {
+])('%j is rejected, and the others are added', async (change, why) => {
   const [refused, added] = await create([{ ...READ, ...change }, READ]);
   expect(refused?.errorCode).toBe(KAFKA_ERROR.INVALID_REQUEST);
   expect(refused?.errorMessage).toMatch(/^Cannot add the ACL: /);
@@ -149,7 +149,7 @@ test.each([
   expect(rules()).toEqual(['alice allow Read topic orders']);
 });
 
-test('a rule that two filters find is removed once, and the audit log names it', async () => {
+test('an ACL that two filters match is removed once, and the audit log names it', async () => {
   await create([READ]);
   const filters = [ALL, ALL];
   const answer = await node.wait(node.kafka('root').call(DeleteAcls, 3, { filters }));

@@ -27,7 +27,7 @@ function find(components: object[], strict = false) {
   return node.wait(node.kafka('root').call(DescribeClientQuotas, 1, { components, strict }));
 }
 
-test("byte rates are the users' own limits, and leave the others alone", async () => {
+test('byte rates map to user quotas, and leave the other quotas unchanged', async () => {
   const { userLimits } = node.metadata;
   userLimits.set('ann', { connections: 5 });
   expect(await alter([ANN], [PRODUCE], true)).toEqual({

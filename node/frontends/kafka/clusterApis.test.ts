@@ -179,7 +179,7 @@ test('a clean stop shows at once, and empties the ISR of a partition with one re
   expect((await described()).topics[0]!.partitions[0]!.isrNodes).toHaveLength(1);
 });
 
-test('UpdateFeatures finalizes an upgrade, and never takes it back', async () => {
+test('UpdateFeatures finalizes an upgrade, and never downgrades', async () => {
   stage = new KafkaCluster();
   stage.cluster.onOpened((_machine, parts) => neverRaise(parts));
   await stage.start(0);

@@ -47,7 +47,7 @@ test('a pattern follows new topics, as far as the member may describe them', asy
   expect(await countOf('a', { memberEpoch: 2 })).toBe(2);
 });
 
-test('a new topic that matches a pattern is divided at once', async () => {
+test('a new topic that matches a pattern is assigned at once', async () => {
   const { node, beat } = await start();
   const join = { ...JOIN, subscribedTopicNames: [], subscribedTopicRegex: 'new.*' };
   const members = [await beat('a', join), await beat('b', join)];

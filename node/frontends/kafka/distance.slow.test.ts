@@ -109,7 +109,7 @@ test('alwaysRotateLeaders keeps the rotation for Kafka clients', async () => {
   expect((await leadersUnder(produce)).length).toBeGreaterThan(1);
 });
 
-test('one rollover ends the detour that a restart leaves, once it matters', async () => {
+test('after a restart, one rollover returns a busy partition to its advertised leader', async () => {
   await start(3);
   await leadersUnder(produce);
   const machine = world.cluster.machines[advertised()]!;

@@ -26,7 +26,7 @@ async function listedAnywhere(): Promise<readonly string[]> {
   return ids.sort();
 }
 
-test('a negative offset is returned to Kafka clients, and is no offset to our library', async () => {
+test('a negative offset is returned to Kafka clients, and is absent for our library', async () => {
   for (const committedOffset of [5, -1, -2, -(2 ** 40)]) {
     const committed = { committedOffset, committedLeaderEpoch: 7 };
     const metadata = 'ä'.repeat(4096);

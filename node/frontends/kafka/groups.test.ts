@@ -140,7 +140,7 @@ test('members share the partitions, and commit what all protocols see', async ()
   expect([await remove(), await remove()]).toEqual([K.NONE, K.GROUP_ID_NOT_FOUND]);
 });
 
-test('a consumer without a group of members commits, whatever it is called', async () => {
+test('a standalone consumer can commit, also with an instance id', async () => {
   const client = kafka(await coordinatorAt(1));
   const alone = { ...commitOf(NOBODY, 5), groupInstanceId: 'static' };
   expect(await commit(client, alone)).toBe(K.NONE);
@@ -149,7 +149,7 @@ test('a consumer without a group of members commits, whatever it is called', asy
   expect(results[0]?.errorCode).toBe(K.INVALID_GROUP_ID); // the position of GET
 });
 
-test('a position keeps the text that a client saves with it, until it is deleted', async () => {
+test('a committed offset keeps its metadata string until it is deleted', async () => {
   const client = kafka(await coordinatorAt(1));
   const position = async () => {
     const topics = [{ name: 't', partitionIndexes: [0] }];
@@ -169,7 +169,7 @@ test('a position keeps the text that a client saves with it, until it is deleted
   expect(await remove()).toBe(K.GROUP_ID_NOT_FOUND);
 });
 
-test('another node takes over when the coordinator is drained, which can commit no more', async () => {
+test('another node takes over from a drained coordinator, which can no longer commit', async () => {
   const id = await coordinatorAt(1);
   const client = kafka(id);
   const member = await wait(join(client));

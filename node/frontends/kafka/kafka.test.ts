@@ -106,7 +106,7 @@ function valuesOf(batches: Uint8Array | null): string[] {
   });
 }
 
-test('a client learns what it may send, also if it asks with a newer version', async () => {
+test('ApiVersions lists the supported versions, also for a request of a newer version', async () => {
   const client = kafka();
   const { apiKeys } = await wait(client.call(ApiVersions, 3, {}));
   expect(apiKeys).toContainEqual({ apiKey: Produce.key, minVersion: 0, maxVersion: 13 });
@@ -121,7 +121,7 @@ test('a client learns what it may send, also if it asks with a newer version', a
 });
 
 describe('Metadata', () => {
-  test.each([0, 1, 9, 12])('in version %d has addresses, leaders and copies', async (version) => {
+  test.each([0, 1, 9, 12])('in version %d has addresses, leaders and replicas', async (version) => {
     const topic = await newTopic(2);
     const answer = await wait(kafka(1).call(Metadata, version, { topics: [{ name: topic }] }));
     expect(answer.brokers.map(({ nodeId, host, port }) => [nodeId, host, port])).toEqual([
@@ -139,7 +139,7 @@ describe('Metadata', () => {
     }
   });
 
-  test('finds topics by id, and says what is not there', async () => {
+  test('finds topics by id, and reports unknown ones', async () => {
     const topic = await newTopic();
     const all = await wait(kafka().call(Metadata, 12, { topics: null }));
     const id = all.topics.find(({ name }) => name === topic)!.topicId;
@@ -161,24 +161,27 @@ describe('Metadata', () => {
 });
 
 describe('Produce and Fetch', () => {
-  test.each([0, 1, 2])('through node %d keep the bytes, but for offset and epoch', async (node) => {
-    const topic = await newTopic();
-    const batch = batchOf(['a', 'b']);
-    const client = kafka(node);
-    expect(await wait(send(client, topic, batch, 1))).toMatchObject({
-      errorCode: 0,
-      baseOffset: 0,
-    });
-    expect(await wait(send(client, topic, batch))).toMatchObject({ baseOffset: 2 });
-    const { records, highWatermark } = await readAll(topic);
-    expect([valuesOf(records), highWatermark]).toEqual([['a', 'b', 'a', 'b'], 4]);
-    const [first] = splitBatches(records!);
-    expect(first!.subarray(16)).toEqual(batch.subarray(16));
-    const { topics } = await wait(client.call(Metadata, 9, { topics: [{ name: topic }] }));
-    expect(partitionLeaderEpochOf(first!)).toBe(topics[0]!.partitions[0]!.leaderEpoch);
-  });
+  test.each([0, 1, 2])(
+    'through node %d keep the bytes, except for offset and epoch',
+    async (node) => {
+      const topic = await newTopic();
+      const batch = batchOf(['a', 'b']);
+      const client = kafka(node);
+      expect(await wait(send(client, topic, batch, 1))).toMatchObject({
+        errorCode: 0,
+        baseOffset: 0,
+      });
+      expect(await wait(send(client, topic, batch))).toMatchObject({ baseOffset: 2 });
+      const { records, highWatermark } = await readAll(topic);
+      expect([valuesOf(records), highWatermark]).toEqual([['a', 'b', 'a', 'b'], 4]);
+      const [first] = splitBatches(records!);
+      expect(first!.subarray(16)).toEqual(batch.subarray(16));
+      const { topics } = await wait(client.call(Metadata, 9, { topics: [{ name: topic }] }));
+      expect(partitionLeaderEpochOf(first!)).toBe(topics[0]!.partitions[0]!.leaderEpoch);
+    },
+  );
 
-  test('answer in order, and acks 0 has no answer', async () => {
+  test('respond in order, and not at all with acks=0', async () => {
     const topic = await newTopic();
     const client = await atLeader(topic);
     const answers = Array.from({ length: 20 }, (_, i) => send(client, topic, batchOf([`${i}`])));
@@ -216,7 +219,7 @@ describe('Produce and Fetch', () => {
     expect(cluster.scheduler.nowMs - nowMs).toBeLessThan(5000);
   });
 
-  test('a request may have more than the largest batch, but not a larger batch', async () => {
+  test('a request may exceed the batch size limit, but a batch may not', async () => {
     const topic = await newTopic(4);
     const large = batchOf(['x'.repeat(1_048_000)]);
     const partitionData = [0, 1, 2].map((index) => ({ index, records: large }));
@@ -238,7 +241,7 @@ describe('Produce and Fetch', () => {
     expect(codes).toEqual(partitionData.map(() => 0));
   });
 
-  test('large requests that do not come whole take bounded memory together', async () => {
+  test('incomplete large requests share a bounded amount of memory', async () => {
     const halves = [kafka(), kafka(), kafka()];
     for (const client of halves) {
       await wait(client.call(ApiVersions, 0, {}));
@@ -255,7 +258,7 @@ describe('Produce and Fetch', () => {
     for (const { stream } of halves) stream.end();
   });
 
-  test('repeats of an idempotent producer are stored once, and gaps are refused', async () => {
+  test('retries of an idempotent producer are stored once, and gaps are rejected', async () => {
     const topic = await newTopic();
     const client = await atLeader(topic);
     const { producerId, producerEpoch } = await wait(
@@ -309,7 +312,7 @@ describe('Produce and Fetch', () => {
   });
 });
 
-test('ListOffsets finds the beginning, the end, and the first record since a time', async () => {
+test('ListOffsets finds the log start, the log end, and the first record from a timestamp', async () => {
   const topic = await newTopic();
   const client = kafka(2);
   await wait(send(client, topic, batchOf(['a', 'b', 'c'])));
@@ -330,7 +333,7 @@ test('ListOffsets finds the beginning, the end, and the first record since a tim
   expect(answer.topics[0]!.partitions.at(-1)!.errorCode).toBe(KAFKA_ERROR.UNSUPPORTED_VERSION);
 });
 
-test('ListOffsets finds the record with the latest time', async () => {
+test('ListOffsets finds the record with the highest timestamp', async () => {
   const topic = await newTopic();
   const newest = async (version: number) => {
     const partitions = [{ partitionIndex: 0, timestamp: -3 }];
@@ -347,7 +350,7 @@ test('ListOffsets finds the record with the latest time', async () => {
 });
 
 describe('CreateTopics and DeleteTopics', () => {
-  test('take settings, and say why a topic cannot be', async () => {
+  test('accept configs, and explain why a topic is invalid', async () => {
     const name = await newTopic();
     const base = { numPartitions: -1, replicationFactor: -1 };
     const config = (key: string, value: string) => [{ name: key, value }];
@@ -384,7 +387,7 @@ describe('CreateTopics and DeleteTopics', () => {
     );
   });
 
-  test('only check, if asked to', async () => {
+  test('support validate-only requests', async () => {
     const topics = [{ name: 'checked', numPartitions: 3, replicationFactor: 1 }];
     const only = { topics, validateOnly: true };
     const [checked] = (await wait(kafka().call(CreateTopics, 5, only))).topics;
@@ -455,7 +458,7 @@ describe('settings', () => {
     expect(await alter(BROKER, '', [['log.segment.bytes', null, 1]])).toBe(0);
   });
 
-  test('that cannot be are refused', async () => {
+  test('that are invalid are rejected', async () => {
     const topic = await newTopic();
     const codes = [
       await alter(TOPIC, topic, [['cleanup.policy', 'shred', 0]]),
@@ -484,7 +487,7 @@ test('a topic gets more partitions, never fewer', async () => {
   expect(refused).toEqual(refused.map(() => KAFKA_ERROR.INVALID_PARTITIONS));
 });
 
-test('DeleteRecords moves the beginning of a partition', async () => {
+test('DeleteRecords advances the log start offset', async () => {
   const topic = await newTopic();
   await wait(send(kafka(), topic, batchOf(['a', 'b', 'c'])));
   const before = async (offset: number) => {
@@ -510,7 +513,7 @@ test.each([
   ['a key that nodes do not serve', { ...ApiVersions, key: 99 }, 0],
   ['a version that nodes do not serve', { ...Produce, flexibleFrom: 99 }, 2],
   ['a request that ends too early', { ...Metadata, request: ApiVersions.request }, 1],
-])('%s ends the connection, after what came before is answered', async (_, api, version) => {
+])('%s closes the connection after the responses to earlier requests', async (_, api, version) => {
   const client = kafka();
   const before = client.call(ApiVersions, 0, {});
   const bad = client.call(api, version, {});
@@ -528,7 +531,7 @@ test('librdkafka asks for all topics, with three bytes too many', async () => {
   expect(topics.map(({ name }) => name)).toContain(topic);
 });
 
-test('a client that does not read its answers is not served without end', async () => {
+test('a client that does not read its responses gets backpressure', async () => {
   const topic = await newTopic();
   const client = await atLeader(topic);
   await wait(send(client, topic, batchOf(['x'.repeat(900_000)])));

@@ -45,7 +45,7 @@ test('a gap at the end of the log takes each client to the end, or lets it wait'
   expect(await world.wait(waiting)).toEqual(['records 3']);
 });
 
-test('a fetch that ends within a long aborted transaction returns a record to move by', async () => {
+test('a fetch that ends within a long aborted transaction returns a record that advances the consumer', async () => {
   const { name } = await world.create({});
   const producer = new KafkaTransactor(world, 'import', 2);
   await producer.init();

@@ -35,7 +35,7 @@ function odd(random: Random, value: unknown): unknown {
   return Object.fromEntries(Object.entries(value as object).map(([k, v]) => [k, odd(random, v)]));
 }
 
-test('requests with odd values are answered or refused, and the nodes continue', async () => {
+test('requests with odd values are answered or rejected, and the nodes continue', async () => {
   const random = new SeededRandom(testSeed());
   const cluster = new SimCluster({ seed: 1, nodeCount: 2, config: { metadataVoters: 1 } });
   const clients = new SimClients(cluster);

@@ -129,7 +129,7 @@ test('a leader without a quorum rejects new batches after a while', async () => 
   expect(codes).toEqual([K.NOT_ENOUGH_REPLICAS, K.NONE]);
 });
 
-test('an ordinary failover is no outage', async () => {
+test('an ordinary failover is not treated as an outage', async () => {
   await start(3, 3);
   expect(await cluster.settled(send('weak'))).toBe(K.NONE);
   cluster.kill(leaderOf('weak'));

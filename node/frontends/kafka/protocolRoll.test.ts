@@ -181,7 +181,7 @@ test.each([
   ['eager', true],
   ['cooperative', true],
 ] as const)(
-  '%s members (static: %s) roll there and back, with one owner throughout',
+  '%s members (static: %s) switch protocols and back, with one owner throughout',
   async (classic, isStatic) => {
     const world = new ConfiguredCluster(1);
     await world.start();

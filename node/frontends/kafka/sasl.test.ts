@@ -27,7 +27,7 @@ describe('a Kafka client with a password', () => {
     return answer.topics[0]?.errorCode === KAFKA_ERROR.NONE;
   };
 
-  test('signs in with SCRAM, and may do what its user may', async () => {
+  test("authenticates with SCRAM, and gets its user's permissions", async () => {
     const client = node.kafka();
     expect(await seesOrders(client)).toBe(false);
     const { mechanisms } = await node.wait(client.call(SaslHandshake, 1, { mechanism: MECHANISM }));
@@ -45,7 +45,7 @@ describe('a Kafka client with a password', () => {
     ['wrong', true, KAFKA_ERROR.SASL_AUTHENTICATION_FAILED],
     ['right', false, KAFKA_ERROR.SASL_AUTHENTICATION_FAILED],
     ['right\0more', true, KAFKA_ERROR.SASL_AUTHENTICATION_FAILED],
-  ])('sends the %s one itself, with TLS: %s', async (password, isEncrypted, expected) => {
+  ])('sends the %s password with PLAIN, with TLS: %s', async (password, isEncrypted, expected) => {
     const client = node.kafka(isEncrypted ? 'somebody' : undefined);
     await node.wait(client.call(SaslHandshake, 1, { mechanism: 'PLAIN' }));
     const { errorCode } = await say(client, encodeUtf8(`\0${ANN.name}\0${password}`));
@@ -56,7 +56,7 @@ describe('a Kafka client with a password', () => {
     ['', KAFKA_ERROR.NONE],
     [ANN.name, KAFKA_ERROR.NONE],
     ['bob', KAFKA_ERROR.SASL_AUTHENTICATION_FAILED],
-  ])('acts for itself only, not for "%s"', async (actsFor, expected) => {
+  ])('cannot impersonate "%s"', async (actsFor, expected) => {
     const client = node.kafka('somebody');
     await node.wait(client.call(SaslHandshake, 1, { mechanism: 'PLAIN' }));
     const { errorCode } = await say(client, encodeUtf8(`${actsFor}\0${ANN.name}\0right`));
@@ -74,7 +74,7 @@ describe('a Kafka client with a password', () => {
     expect(deleted.responses[0]!.errorMessage).toBeNull();
   });
 
-  test('is offered the old handshake, without which librdkafka does not sign in', async () => {
+  test('is offered the old handshake, without which librdkafka does not authenticate', async () => {
     const client = node.kafka();
     const { apiKeys } = await node.wait(client.call(ApiVersions, 0, {}));
     const offered = apiKeys.find(({ apiKey }) => apiKey === SaslHandshake.key);
@@ -128,7 +128,7 @@ describe('a Kafka client with a password', () => {
     }
   });
 
-  test('names a mechanism that nodes know, before it signs in', async () => {
+  test('must name a supported mechanism before it authenticates', async () => {
     const client = node.kafka();
     const early = await say(client, new Uint8Array(1));
     expect(early.errorCode).toBe(KAFKA_ERROR.ILLEGAL_SASL_STATE);

@@ -24,7 +24,7 @@ async function start() {
   return { world, use, ids: () => [...world.metadata.transactions.byId.keys()] };
 }
 
-test('a crowd of ids evicts its own oldest finished ones, and only as needed', async () => {
+test('a large family of similar ids evicts its own oldest finished ones, only as needed', async () => {
   const { use, ids } = await start();
   await use('billing');
   await use('sink-1-0', false);
@@ -33,7 +33,7 @@ test('a crowd of ids evicts its own oldest finished ones, and only as needed', a
   expect(ids()).toEqual(['billing', 'sink-1-0', ...crowd.slice(2 - ID_COUNT_MAX)]);
 });
 
-test('without a crowd, the least recently used id goes, and doctor is told', async () => {
+test('among unrelated ids, the least recently used is evicted, and doctor is reported', async () => {
   const { world, use, ids } = await start();
   const names = Array.from({ length: ID_COUNT_MAX }, (_, at) => 'x'.repeat(at + 1));
   for (const id of [...names, 'x', 'new']) await use(id);

@@ -242,7 +242,7 @@ describe.each([1, 2])('version %d', (version) => {
     expect(await fetched(true)).toEqual([0, 5]);
   });
 
-  test('a transaction outlives its leader, and a successor writes the marker that is owed', async () => {
+  test('a transaction outlives its leader, and a successor writes the pending marker', async () => {
     const topic = await create();
     const producer = await begin();
     await producer.send(topic, 'a');

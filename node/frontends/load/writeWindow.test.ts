@@ -71,7 +71,7 @@ test('a link to a distant peer is filled, and its queue is bounded', () => {
   expect(p90Ms).toBeLessThan(700); // the largest window would take 800 ms
 });
 
-test('small writes that are answered at once are no baseline', () => {
+test('small writes that are answered at once do not set the baseline', () => {
   const { mibPerSecond } = greedyNodes(1)(link(100, 200), 30, (window) => window.noteWrite(100, 0));
   expect(mibPerSecond).toBeGreaterThan(90);
 });

@@ -4,7 +4,7 @@ import { concatBytes } from '../../../base/binary/bytes.ts';
 import { encodeTextReply } from '../../../protocol/text.ts';
 import { OK_REPLY, ReplyQueue } from './replyQueue.ts';
 
-test('replies leave in the order of their commands, whatever the order in which they are found', () => {
+test('replies are sent in command order, whatever order they complete in', () => {
   fc.assert(
     fc.property(fc.array(fc.nat(3), { minLength: 1, maxLength: 60 }), fc.nat(), (kinds, seed) => {
       const queue = new ReplyQueue();
@@ -27,7 +27,7 @@ test('replies leave in the order of their commands, whatever the order in which 
   );
 });
 
-test('commands may come alone or while others wait, and their memory is counted until they leave', () => {
+test('single and pipelined commands count against memory until their replies are sent', () => {
   fc.assert(
     fc.property(fc.array(fc.nat(8), { maxLength: 80 }), (steps) => {
       const queue = new ReplyQueue();

@@ -3,7 +3,7 @@ import { nodeId } from '../../../base/units.ts';
 import { TestCluster, close, createTopic, plan } from '../../state/testing/fixture.ts';
 import { topicState } from './textStatus.ts';
 
-test('STATE has the ancestor’s fields first, and names damaged replicas', async () => {
+test('STATE has the fields of the original Walrus first, and lists damaged replicas', async () => {
   const cluster = new TestCluster(3).ok(createTopic('t', plan(1, 1, 2, 3)), close(1));
   const text = await topicState({
     find: () => Promise.resolve(cluster.state.topics.get('t')!),

@@ -25,7 +25,7 @@ afterAll(() => fs.rmSync(directory, { recursive: true }));
 const textOf = (pieces: readonly Uint8Array[] | null) => pieces && decodeUtf8(concatBytes(pieces));
 
 describe('DirectoryStore', () => {
-  test('stores, cuts, lists and deletes objects, and what a crash has left of them', async () => {
+  test('stores, reads ranges of, lists and deletes objects, including leftovers of a crash', async () => {
     const root = path.join(directory, 'a', 'b');
     const store = new DirectoryStore(root, new RealClock());
     expect([await store.get('x/1.0'), await store.list('x/')]).toEqual([null, []]);
@@ -47,7 +47,7 @@ describe('DirectoryStore', () => {
     expect(await store.list('x/')).toHaveLength(30);
   });
 
-  test('names a location that is no directory', async () => {
+  test('names a location that is not a directory', async () => {
     const file = path.join(directory, 'file');
     fs.writeFileSync(file, '');
     await expect(new DirectoryStore(file, new RealClock()).get('x')).rejects.toThrow(
@@ -159,7 +159,7 @@ describe('S3Store', () => {
     [503, 'SlowDown', 'Throttled'],
     [507, 'XMinioStorageFull', 'Full'],
     [403, 'QuotaExceeded', 'Full'],
-  ])('takes %d %s for %p', async (status, code, expected) => {
+  ])('classifies %d %s as %p', async (status, code, expected) => {
     const body = `<Error><Code>${code}</Code><Message>No</Message></Error>`;
     expect(await outcome((response) => response.writeHead(status).end(body))).toBe(expected);
   });
@@ -170,7 +170,7 @@ describe('S3Store', () => {
     expect(await outcome(notFound, { scheme: 'https', isVerbose: true })).toContain('use http://');
   });
 
-  test("takes neither a proxy's 404 nor a broken download for damage", async () => {
+  test("does not mistake a proxy's 404 or a broken download for damage", async () => {
     expect(await outcome((response) => response.writeHead(404).end('Not found'))).toBe('Failed');
     const breakOff = (response: http.ServerResponse): boolean =>
       response.writeHead(206, { 'content-length': 9 }).write('abc', () => response.destroy());

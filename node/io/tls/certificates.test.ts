@@ -56,7 +56,7 @@ function mount(directory: string, version: string): ReturnType<typeof write> {
 }
 
 describe('Certificates', () => {
-  test('takes over what a secret of Kubernetes has become, and nothing while it is the same', async () => {
+  test('reloads a Kubernetes Secret only when it has changed', async () => {
     const directory = newDirectory();
     write(path.join(directory, 'one'));
     write(path.join(directory, 'two'), { validDays: 2 });
@@ -71,7 +71,7 @@ describe('Certificates', () => {
     expect(certificates.expiresInSeconds / HOUR_S).toBeCloseTo(48, 0);
   });
 
-  test('keeps what it has while the new files are of no use, says so, and recovers', async () => {
+  test('keeps its certificate while the new files are invalid, warns, and recovers', async () => {
     const directory = newDirectory();
     const files = write(directory);
     const { certificates, lines, changes } = await open(files, true);
@@ -116,7 +116,7 @@ describe('Certificates', () => {
     await expect(open(files, true)).resolves.toBeDefined();
   });
 
-  test('accepts a certificate of an authority below the trusted one', async () => {
+  test('accepts a certificate from an intermediate CA', async () => {
     const middle = makeCertificate({ name: 'middle', issuer: authority, isAuthority: true });
     const node = makeCertificate({ name: 'node', issuer: middle });
     const chain = { ...node, certificate: `${node.certificate}${middle.certificate}` };

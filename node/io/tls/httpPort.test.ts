@@ -14,7 +14,7 @@ import { RealClock } from '../realClock.ts';
 import { Certificates } from './certificates.ts';
 import { TlsGate } from './tlsGate.ts';
 
-test('an http port with optional TLS answers both, also again on the same connection', async () => {
+test('an HTTP port with optional TLS serves HTTP and HTTPS, also with keep-alive', async () => {
   const authority = makeCertificate({ name: 'authority' });
   const shown = makeCertificate({ name: 'node', issuer: authority, hosts: ['127.0.0.1'] });
   const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'walrus-http-'));

@@ -122,14 +122,17 @@ describe('TlsGate', () => {
     expect(gate.plainCount).toBe(kind === 'with TLS' ? 0 : 1);
   });
 
-  test.each([connectTls, connectPlain])('a reset is no orderly end: %p', async (connect) => {
-    const { port, streams } = await serve();
-    const socket = connect(port);
-    socket.write(HELLO);
-    await once(socket, 'data');
-    streams[0]!.reset!();
-    await expect(once(socket, 'end')).rejects.toMatchObject({ code: 'ECONNRESET' });
-  });
+  test.each([connectTls, connectPlain])(
+    'a reset is not reported as an orderly close: %p',
+    async (connect) => {
+      const { port, streams } = await serve();
+      const socket = connect(port);
+      socket.write(HELLO);
+      await once(socket, 'data');
+      streams[0]!.reset!();
+      await expect(once(socket, 'end')).rejects.toMatchObject({ code: 'ECONNRESET' });
+    },
+  );
 
   test('a gate that closes resets the connections that have not passed', async () => {
     const { port, gate } = await serve();
@@ -152,7 +155,7 @@ describe('TlsGate', () => {
     expect(await once(socket, 'error')).toMatchObject([{ code: 'ECONNRESET' }]);
   });
 
-  test('lets a crowd pass in turns while memory is short', async () => {
+  test('admits many connections in turns under memory pressure', async () => {
     const { port } = await serve({ isMemoryShort: () => true });
     const replies = await Promise.all(Array.from({ length: 140 }, () => ask(connectTls(port))));
     expect(new Set(replies)).toEqual(new Set([HELLO]));
@@ -172,7 +175,7 @@ describe('TlsGate', () => {
     expect(await ask(connectTls((proxy.address() as net.AddressInfo).port))).toBe(HELLO);
   });
 
-  test('lets the owner tell a plain client why it is refused', async () => {
+  test('lets its owner tell a plaintext client why it is rejected', async () => {
     const { port, gate } = await serve({ plainRefusal: 'TLS only' });
     const socket = connectPlain(port);
     socket.write(HELLO);
@@ -199,7 +202,7 @@ describe('TlsGate', () => {
     { of: 'nodes', rule: peerRule(() => []), shown: node, name: 'node' },
     { of: 'nodes', rule: peerRule(() => []), shown: alice, name: 'alice', refusal: notOfNode },
   ];
-  test.each(cases)('takes or refuses certificates of $of', async (each) => {
+  test.each(cases)('accepts or rejects certificates of $of', async (each) => {
     const { rule, shown, name = null, refusal } = each;
     const reasons: unknown[] = [];
     const logger: Logger = {
@@ -229,7 +232,7 @@ describe('TlsGate', () => {
     }
   });
 
-  test('closes what does not get through in time, and the oldest if there are too many', async () => {
+  test('closes handshakes that time out, and the oldest if there are too many', async () => {
     const { port, gate } = await serve({ passMsMax: 500, waitingCountMax: 2 });
     const clientHello = Buffer.from([0x16, 3, 1, 2, 0, 1, 0, 1, 0xfc]);
     const endings = [null, clientHello, clientHello].map(async (first) => {
@@ -248,7 +251,7 @@ describe('TlsGate', () => {
     expect(gate.plainCount).toBe(0);
   });
 
-  test('lets in every client of a crowd that begins its handshakes at once', async () => {
+  test('admits all of many clients that begin their handshakes at once', async () => {
     const { port } = await serve();
     const sockets = Array.from({ length: 20 }, () => connectPlain(port));
     await Promise.all(sockets.map((socket) => once(socket, 'connect')));
@@ -270,7 +273,7 @@ describe('TlsGate', () => {
     expect(await ask(socket)).toBe(HELLO);
   });
 
-  test('goes on with a new certificate when the old one has expired', async () => {
+  test('continues with a new certificate when the old one has expired', async () => {
     const old = makeCertificate({ name: 'node', issuer: authority, hosts, validDays: -1 });
     const { port, renew } = await serve({}, old);
     const [error] = (await once(connectTls(port), 'error')) as [NodeJS.ErrnoException];
@@ -283,7 +286,7 @@ describe('TlsGate', () => {
     expect(await ask(trusting)).toBe(HELLO); // what was open before stays so
   });
 
-  test('names in the log who broke off a handshake', async () => {
+  test('logs the peer that aborted a handshake', async () => {
     const lines: unknown[] = [];
     const logger = { ...SILENT, log: (...line: unknown[]) => void lines.push(line) };
     const { port } = await serve({ logger });

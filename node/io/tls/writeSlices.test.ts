@@ -38,7 +38,7 @@ test('a failed slice ends the write', async () => {
   expect(writes).toHaveLength(1);
 });
 
-test('a crowd stays within the allowance, and returns it', async () => {
+test('many concurrent writers stay within the allowance, and release it', async () => {
   const slices = new WriteSlices();
   const crowd = Array.from({ length: 1000 }, () => connection(slices));
   const sizes = await Promise.all(crowd.map(({ largestSlice }) => largestSlice()));

@@ -38,6 +38,9 @@ test('nothing that a client sends changes what the proxy appends', () => {
   );
 });
 
-test.each(['ingress', '10.0.0.0/', '10.0.0.0/33', '::/129', '*'])('%s is no range', (range) => {
-  expect(() => new TrustedProxies([range])).toThrow('httpTrustedProxies');
-});
+test.each(['ingress', '10.0.0.0/', '10.0.0.0/33', '::/129', '*'])(
+  '%s is not a valid range',
+  (range) => {
+    expect(() => new TrustedProxies([range])).toThrow('httpTrustedProxies');
+  },
+);

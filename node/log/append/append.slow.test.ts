@@ -257,7 +257,7 @@ test('waiting batches fail when their topic is deleted', async () => {
   expect(await cluster.settled(sent, 1000)).toMatchObject([{ errorCode }]);
 });
 
-test('a node that was killed before it had registered acknowledges no batch with the verdict on another', async () => {
+test("a node killed before it registered never acknowledges a batch with another batch's result", async () => {
   await newTopic(LARGE_SEGMENT_BYTES);
   const machine = cluster.machines.findLast(
     (each) => each !== leader() && !each.parts!.metadata.isLeader,

@@ -63,7 +63,7 @@ describe('a batch of PUTs', () => {
     expect(gathering.waits()).toBe(false);
   });
 
-  test('waits longer for many connections, whose answers take time, but within a bound', () => {
+  test('waits longer for many connections, whose responses take time, but within a bound', () => {
     const many = Array.from({ length: 2000 }, () => new PutHabit());
     repeat(() => batch(many, 100));
     clock.advance(GATHER_MS_MAX + TURN_AROUNDS_MS_MAX - 1);
@@ -79,7 +79,7 @@ describe('a batch of PUTs', () => {
     expect(gathering.waits()).toBe(false);
   });
 
-  test('needs no look at each PUT while it waits for more', () => {
+  test('reports that it is waiting until the last expected PUT arrives', () => {
     repeat(() => batch([a, b]));
     expect([gathering.isWaiting, gathering.waits()]).toEqual([false, true]);
     gathering.came(a);
@@ -101,7 +101,7 @@ describe('a batch of PUTs', () => {
     expect(gathering.waits()).toBe(false);
   });
 
-  test('does not wait when the answers were long ago', () => {
+  test('does not wait if the last responses were sent long ago', () => {
     repeat(() => batch([a, b]));
     clock.advance(3);
     gathering.came(a);

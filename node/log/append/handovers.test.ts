@@ -50,7 +50,7 @@ test.each([
   ['before', false],
   ['after', true],
 ])(
-  'a leader that learns of it %s its client waits for batches left in a socket',
+  'a leader that learns of the handover %s its client waits for batches left in a socket',
   async (_, isLate) => {
     const { cluster, former, next } = await handOver(isLate);
     const slow = { slowKind: MESSAGE_KIND.REPLICATION, slowProbability: 1, slowMs: 800 };

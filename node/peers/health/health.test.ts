@@ -102,7 +102,7 @@ test('beside saturated nodes, one is degraded only once it loses half of its tim
   expect(degradedIn(cluster)).toEqual([3]);
 });
 
-test('the busiest node of a crowded host is degraded neither in a burst nor after it', async () => {
+test('the busiest node of an overloaded host is degraded neither in a burst nor after it', async () => {
   const cluster = await started();
   const leader = metadataLeader(cluster);
   for (let second = 0; second < 50; second += 1) {

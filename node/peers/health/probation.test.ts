@@ -14,7 +14,7 @@ test('the probation counts from the last symptom, and a restart ends it', () => 
   expect(idsIn(probation, 6000)).toEqual([]);
 });
 
-test('each relapse doubles it up to its limit, under any leader, until the node is forgiven', () => {
+test('each relapse doubles it up to its limit, under any leader, until its history expires', () => {
   let leader = new Probation(() => 1);
   let nowMs = 0;
   const relapse = (afterMs: number): number => {

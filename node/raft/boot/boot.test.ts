@@ -68,7 +68,7 @@ describe('A member', () => {
     expect(judgeBoot(heard, heard)).toBe('Known');
   });
 
-  test('refuses the same epoch with another nonce, and any lower one', () => {
+  test('rejects the same epoch with another nonce, and any lower one', () => {
     expect(judgeBoot(heard, { epoch: 5, nonce: OTHER_NONCE })).toBe('Refused');
     expect(judgeBoot(heard, { epoch: 4, nonce: NONCE })).toBe('Refused');
   });
@@ -118,7 +118,7 @@ describe('A process is admitted', () => {
     expect(admissionOf(members, [2], { hasWaited: true })).toBe('Admitted');
   });
 
-  test('as the only voter, once those who listen have answered, or it has waited', () => {
+  test('as the only voter, once the learners have responded or the wait is over', () => {
     expect(admissionOf(configuration([1]), [], { hasWaited: false })).toBe('Admitted');
     expect(admissionOf(configuration([1], [2]), [], { hasWaited: false })).toBe('Waiting');
     expect(admissionOf(configuration([1], [2]), [2], { hasWaited: false })).toBe('Admitted');
@@ -130,7 +130,7 @@ describe('A process is admitted', () => {
     expect(admissionOf(NONE, [2, 3])).toBe('Waiting');
   });
 
-  test('never after a refusal, whoever confirms, and whoever refuses', () => {
+  test('never after a rejection, whoever confirms, and whoever rejects', () => {
     for (const by of [2, 4]) {
       const admission = new Admission(idOf(1), 'p');
       confirm(admission, 3);
@@ -143,7 +143,7 @@ describe('A process is admitted', () => {
     }
   });
 
-  test('in spite of a refusal of another process', () => {
+  test('in spite of a rejection of another process', () => {
     const admission = new Admission(idOf(1), 'p');
     refuse(admission, 2, 'q');
     confirm(admission, 3);
@@ -163,7 +163,7 @@ describe('"The newest configuration that it knows" counts', () => {
     expect(decide(admission, configuration([2, 3], [1], [3, 10]))).toBe('Admitted');
   });
 
-  test('so a server whose voters have all been replaced is admitted by those of today', () => {
+  test('so a server whose voters have all been replaced is admitted by the current voters', () => {
     const admission = new Admission(idOf(1), 'p');
     const now = configuration([4, 5, 6], [1], [7, 90]);
     confirm(admission, 4, now);

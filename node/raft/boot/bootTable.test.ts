@@ -76,8 +76,8 @@ function live(table: BootTable, known: Known): void {
   known.own = table.own;
 }
 
-describe('the bytes of a table of boots', () => {
-  test('round-trip, also with as many servers as are remembered', () => {
+describe('the encoding of a boot table', () => {
+  test('round-trips, also with the maximum number of servers', () => {
     fc.assert(
       fc.property(states, (state) => {
         expect(decodeBootTable(encodeBootTable(state))).toEqual(state);
@@ -93,7 +93,7 @@ describe('the bytes of a table of boots', () => {
     expect(bytes.length).toBeLessThanOrEqual(BOOT_TABLE_SLOT_BYTES);
   });
 
-  test('have the documented size', () => {
+  test('has the documented size', () => {
     const own = { epoch: 1, nonce: NONCE, isAdmitted: false };
     const empty = encodeBootTable({ writes: 1, own, heard: new Map() });
     expect(empty.length).toBe(BOOT_TABLE_HEADER_BYTES);
@@ -101,7 +101,7 @@ describe('the bytes of a table of boots', () => {
     expect(readFileSync('docs/disk-format.md', 'utf8')).toContain(heading);
   });
 
-  test('with any changed byte are damage, never another table; another version is named', () => {
+  test('reports any changed byte as damage, and names an unknown version', () => {
     const own = { epoch: 3, nonce: NONCE, isAdmitted: true };
     const heard = new Map([[idOf(2), { epoch: 4, nonce: NONCE }]]);
     const bytes = encodeBootTable({ writes: 7, own, heard });
@@ -134,7 +134,7 @@ describe('BootTable', () => {
     expect(next.own.nonce).not.toBe(first.own.nonce);
   });
 
-  test('has everything durable when a call returns, whatever is lost of the rest', () => {
+  test('is durable when a call returns, even if all unsynced writes are lost', () => {
     const disk = newDisk();
     const table = begin(disk);
     table.hear(idOf(2), { epoch: 5, nonce: NONCE });
@@ -143,7 +143,7 @@ describe('BootTable', () => {
     expect(begin(durableCopy(disk)).own.epoch).toBe(2);
   });
 
-  test('loses nothing that it has returned from, wherever it crashes', () => {
+  test('loses no completed update in a crash at any point', () => {
     let crashes = 0;
     for (const seed of testSeeds(effort(40, 200))) {
       const random = new SeededRandom(seed);
@@ -160,7 +160,7 @@ describe('BootTable', () => {
     expect(crashes).toBeGreaterThan(effort(40, 200));
   });
 
-  test('continues with the half that is whole, and names it when both are damaged', () => {
+  test('continues with the intact half, and reports when both are damaged', () => {
     const disk = newDisk();
     const table = begin(disk);
     table.hear(idOf(2), { epoch: 5, nonce: NONCE });
@@ -183,7 +183,7 @@ describe('BootTable', () => {
     expect(() => begin(disk)).toThrow(/raft\/boots is missing beside a log.*--replace-disk/);
   });
 
-  test('remembers so many servers, the newest ones', () => {
+  test('remembers a bounded number of servers, the newest ones', () => {
     const table = begin(newDisk());
     for (let number = 1; number <= HEARD_COUNT_MAX; number += 1)
       table.hear(idOf(number), { epoch: 1, nonce: NONCE });

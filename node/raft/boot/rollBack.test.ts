@@ -202,7 +202,7 @@ function run(rules: Rules): Model['counts'] {
 }
 
 describe('admission', () => {
-  test('takes every intact disk and no disk that was put back', () => {
+  test('accepts every intact disk, and no disk that was rolled back', () => {
     const counts = run(RULES);
     expect(counts.rollBacks).toBeGreaterThan(100);
     expect(counts.refusals).toBeGreaterThan(100);

@@ -176,7 +176,7 @@ class Cluster {
 }
 
 describe('RaftDriver', () => {
-  test('a single server leads at once, applies, and finds everything again', async () => {
+  test('a single server leads at once, applies, and recovers its state after a restart', async () => {
     const cluster = new Cluster([1]);
     expect(await cluster.propose(1, 'a')).toEqual({ index: logIndex(3), result: 1 });
     await cluster.propose(1, 'b');
@@ -201,7 +201,7 @@ describe('RaftDriver', () => {
     cluster.stop();
   });
 
-  test('what is proposed for a term is not proposed in another one', async () => {
+  test('a proposal for one term is not appended in another', async () => {
     const cluster = new Cluster([1, 2, 3]);
     const driver = cluster.driver(await cluster.leader());
     const { currentTerm } = driver.status();
@@ -215,7 +215,7 @@ describe('RaftDriver', () => {
     cluster.stop();
   });
 
-  test('a full disk stops a server for as long as it lasts, and does not end it', async () => {
+  test('a full disk pauses a server until there is space, without ending it', async () => {
     const cluster = new Cluster([1], { snapshotThresholdEntries: 1_000_000 });
     await cluster.propose(1, 'first');
     const { disk } = cluster.node(1);
@@ -311,7 +311,7 @@ describe('RaftDriver', () => {
     cluster.stop();
   });
 
-  test('an empty server joins as learner, gets a snapshot, becomes voter; the old one goes', async () => {
+  test('an empty server joins as learner, gets a snapshot, becomes voter; the old one is removed', async () => {
     const cluster = new Cluster([1, 2, 3], { snapshotThresholdEntries: 20 });
     const leader = await cluster.leader();
     for (let i = 0; i < 60; i += 1) await cluster.propose(leader, `w${i}`);
@@ -417,7 +417,7 @@ describe('RaftDriver', () => {
     cluster.stop();
   });
 
-  test('refuses commands that are too large or too many, and unreadable messages do no harm', async () => {
+  test('rejects commands that are too large or too many, and unreadable messages do no harm', async () => {
     const cluster = new Cluster([1], { proposalsMax: 2, commandBytesMax: 10 });
     await cluster.propose(1, 'a');
     const driver = cluster.driver(1);
@@ -440,7 +440,7 @@ describe('RaftDriver', () => {
     cluster.stop();
   });
 
-  test('tells listeners of leaders and of progress', async () => {
+  test('notifies listeners of leader changes and progress', async () => {
     const cluster = new Cluster([1]);
     const seen: number[] = [];
     cluster.driver(1).onChange(({ lastApplied }) => seen.push(lastApplied));
@@ -451,7 +451,7 @@ describe('RaftDriver', () => {
 });
 
 describe('RaftDriver and admission (ADR 0121)', () => {
-  test('a server that is not admitted says nothing, and takes part once it is', async () => {
+  test('a server that is not admitted sends nothing, and takes part once it is', async () => {
     const cluster = new Cluster([1, 2, 3]);
     await cluster.propose(await cluster.leader(), 'a');
     for (const number of [1, 2, 3]) cluster.crash(number);
@@ -527,7 +527,7 @@ describe('RaftDriver and admission (ADR 0121)', () => {
     cluster.stop();
   });
 
-  test('an empty log of a server that had one is refused, however often it is opened', () => {
+  test('an empty log of a server that had one is rejected, however often it is opened', () => {
     const cluster = new Cluster([1]);
     cluster.crash(1);
     const { disk } = cluster.node(1);

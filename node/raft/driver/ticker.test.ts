@@ -76,7 +76,7 @@ describe('Ticker', () => {
   });
 
   test.each([10, 190, 260, 475, 1010])(
-    'lets an election time-out after a last message at %i ms end as with single ticks',
+    'lets an election timeout after a last message at %i ms end as with single ticks',
     (lastMs) => {
       const { clock, raft, hearLeader } = start('Follower');
       for (let leftMs = lastMs; leftMs > 0; leftMs -= 200) {

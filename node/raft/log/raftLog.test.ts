@@ -213,7 +213,7 @@ function isNamed(disk: Disk, check: (log: RaftLog) => void): boolean {
 }
 
 describe('RaftLog', () => {
-  test('finds again what it has made durable, over many random lives with torn writes', () => {
+  test('recovers all durable state across many random crashes with torn writes', () => {
     let crashes = 0;
     for (const seed of testSeeds(effort(12, 60))) {
       const random = new SeededRandom(seed);
@@ -251,7 +251,7 @@ describe('RaftLog', () => {
     expect(crashes).toBeGreaterThan(effort(40, 200));
   });
 
-  test('recovers from a crash at every write, sync and rename of a scripted life', () => {
+  test('recovers from a crash at every write, sync and rename of a scripted run', () => {
     const total = scriptedLife(newDisk()).operations;
     expect(total).toBeGreaterThan(60);
     for (let stopAt = 0; stopAt < total; stopAt += 1) {
@@ -268,7 +268,7 @@ describe('RaftLog', () => {
     }
   });
 
-  test('a snapshot that is written in slices is there once it is kept; half of one is removed at the next start', async () => {
+  test('a snapshot written in slices exists once committed; a partial one is removed at startup', async () => {
     const clock = new ManualClock();
     const disk = newDisk(new SeededRandom(1), clock);
     let log = open(disk);
@@ -294,7 +294,7 @@ describe('RaftLog', () => {
     expect(open(durableCopy(disk)).recovered.snapshotData).toEqual(data);
   });
 
-  test('a byte changed anywhere is named, or changes nothing that was durable', () => {
+  test('a byte changed anywhere is reported, or changes nothing that was durable', () => {
     const disk = newDisk();
     const log = open(disk);
     log.saveHardState({ currentTerm: term(3), votedFor: ME });
@@ -324,7 +324,7 @@ describe('RaftLog', () => {
     expect(named).toBeGreaterThan(800);
   });
 
-  test('a missing segment, and a log whose snapshot is gone, are named', () => {
+  test('a missing segment, and a log whose snapshot is gone, are reported', () => {
     const disk = newDisk();
     const log = open(disk);
     for (let i = 0; i < 100; i += 1) log.append(logIndex(i), [entry(0, new Uint8Array(40))]);
@@ -339,7 +339,7 @@ describe('RaftLog', () => {
     expect(() => open(headless)).toThrow(/the log begins after/);
   });
 
-  test('refuses a header of another version, and a snapshot taken back', () => {
+  test('rejects a header of another version', () => {
     const disk = newDisk();
     open(disk).close();
     const path = disk.paths().find((name) => name.includes('log-')) ?? '';
@@ -365,7 +365,7 @@ describe('RaftLog', () => {
     expect(open(durableCopy(disk)).lastIndex).toBe(1);
   });
 
-  test('pieces of torn writes never become records once new ones lead up to them', () => {
+  test('remains of torn writes never become records when the log grows up to them', () => {
     const disk = newDisk();
     const first = open(disk);
     first.append(logIndex(0), [entry(0, new Uint8Array(8)), entry(0, new Uint8Array(8).fill(1))]);
@@ -391,7 +391,7 @@ describe('RaftLog', () => {
     expect(disk.paths().map((path) => disk.open(path).sizeBytes())).toEqual(sizes);
   });
 
-  test('uses retired segments again and never takes their records for new ones', () => {
+  test('reuses retired segments, and never mistakes their records for new ones', () => {
     const disk = newDisk();
     let log = open(disk);
     let files = 0;

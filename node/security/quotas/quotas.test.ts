@@ -50,8 +50,8 @@ async function timeOf(node: SecuredNode, client: SimTextClient, count: number, c
   return { ms: node.nowMs - startMs, failures };
 }
 
-describe('a user who exceeds a limit', () => {
-  test('is slowed down without an error, and others do not notice', async () => {
+describe('a user who exceeds a quota', () => {
+  test('is throttled without an error, and others do not notice', async () => {
     const node = await nodeWith({ loud: { produceBytesPerSecond: RATE } });
     const loud = await textOf(node, 'loud');
     const quiet = await textOf(node, 'quiet');
@@ -79,7 +79,7 @@ describe('a user who exceeds a limit', () => {
   test.each([
     ['PUT orders x', /^OK$/],
     ['nonsense', /^ERR .*unknown command/],
-  ])('gets an answer to each "%s" at the rate of the limit', async (command, answer) => {
+  ])('gets a response to each "%s" at the rate of the quota', async (command, answer) => {
     const node = await nodeWith({ loud: { requestsPerSecond: 10 } });
     const client = node.text('loud');
     const startMs = node.nowMs;
@@ -88,7 +88,7 @@ describe('a user who exceeds a limit', () => {
     expect(node.nowMs - startMs).toBeLessThan(5000);
   });
 
-  test('waits for GET and Fetch alike', async () => {
+  test('is throttled for both GET and Fetch', async () => {
     const node = await nodeWith({ loud: { consumeBytesPerSecond: RATE } });
     const client = await textOf(node, 'loud');
     await timeOf(node, client, 60);
@@ -112,7 +112,7 @@ describe('a user who exceeds a limit', () => {
   });
 });
 
-test('Kafka clients are told how long they have to wait', async () => {
+test('Kafka clients get the throttle time', async () => {
   const node = await nodeWith({ loud: { produceBytesPerSecond: RATE } });
   const builder = new RecordBatchBuilder({ maxBytes: 4 * RATE });
   builder.appendValue(new Uint8Array(3 * RATE), 0);
@@ -155,7 +155,7 @@ test('many Kafka consumers of large batches share their quota evenly', async () 
   expect(await node.wait(late)).toBeLessThan(DEBT_MS_MAX + 100);
 });
 
-test('the client library waits for its answers as long as a node slows it down', async () => {
+test('the client library keeps waiting while a node throttles it', async () => {
   const node = await nodeWith({ loud: { produceBytesPerSecond: RATE } });
   const client = node.library({}, 'loud');
   const producer = await node.wait(client.producer({ topic: 'orders', requestTimeoutMs: 1500 }));
@@ -189,7 +189,7 @@ testInFull('the client library reads large records whole, however slowly they co
   loud.abort();
 });
 
-test('the limits of a user hold after short visits, too', async () => {
+test("a user's quotas also hold across short-lived connections", async () => {
   const node = await nodeWith({ '*': { connections: 1 } });
   for (let visit = 0; visit < 2; visit += 1) {
     (await textOf(node, 'bob')).stream.end();
@@ -215,7 +215,7 @@ test('a request that outlives its connection does not count it again', () => {
   expect([closed.refusal(), connect().refusal()]).toEqual([null, null]);
 });
 
-test('requests on connections beyond the limit are refused until another one closes', async () => {
+test('requests on connections beyond the limit are rejected until another one closes', async () => {
   const node = await nodeWith({ '*': { connections: 2 }, ann: { connections: 1 } });
   const first = await textOf(node, 'bob');
   await textOf(node, 'bob');

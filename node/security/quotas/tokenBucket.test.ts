@@ -2,7 +2,7 @@ import { describe, expect, test } from '@jest/globals';
 import { DEBT_MS_MAX, TokenBucket } from './tokenBucket.ts';
 
 describe('TokenBucket', () => {
-  test('gives a second at once, then makes wait for what is beyond the rate', () => {
+  test('allows a burst of one second, and throttles the excess', () => {
     const bucket = new TokenBucket();
     expect(bucket.take(100, 100, 0)).toBe(0);
     expect(bucket.take(50, 100, 0)).toBe(500);
@@ -12,7 +12,7 @@ describe('TokenBucket', () => {
     expect(bucket.take(150, 100, 1_000_000)).toBe(500);
   });
 
-  test('gives exactly the rate to many who share it and wait as they are told', () => {
+  test('gives exactly the rate to many callers that honor their delays', () => {
     const bucket = new TokenBucket();
     const nextMs = [0, 0, 0, 0, 0];
     let taken = 0;
@@ -26,7 +26,7 @@ describe('TokenBucket', () => {
     expect(taken / 61).toBeLessThan(105);
   });
 
-  test('never makes anybody wait for longer than DEBT_MS_MAX', () => {
+  test('never delays a caller for longer than DEBT_MS_MAX', () => {
     const bucket = new TokenBucket();
     for (let i = 0; i < 10; i += 1) expect(bucket.take(1e9, 1, 0)).toBe(DEBT_MS_MAX);
     expect(bucket.take(0, 1, DEBT_MS_MAX)).toBe(0);

@@ -20,7 +20,7 @@ async function start(): Promise<{ scenario: Scenario; machines: readonly Machine
 }
 
 describe('a node that stops', () => {
-  test('waits over an election for others to lead what it led', async () => {
+  test('waits through an election for other nodes to take over its segments', async () => {
     const { scenario, machines } = await start();
     const { cluster } = scenario;
     const [machine, metadataLeader, third] = machines as [Machine, Machine, Machine];
@@ -38,7 +38,7 @@ describe('a node that stops', () => {
     expect(scenario.leader()).toBe(third);
   });
 
-  test('does not wait for an election that nobody can hold', async () => {
+  test('does not wait for an election without a quorum', async () => {
     const { scenario, machines } = await start();
     const { cluster } = scenario;
     const [machine, ...others] = machines as [Machine, Machine, Machine];
@@ -54,7 +54,7 @@ describe('a node that stops', () => {
   });
 });
 
-test('writes continue after a drain of the metadata leader, however long the session time-out is', async () => {
+test('writes continue after a drain of the metadata leader, however long the session timeout is', async () => {
   const scenario = await Scenario.start({ maxSegmentEntries: 3, sessionTimeout: '30s' });
   await scenario.cluster.run(1000);
   const { clock, parts } = scenario.metadataLeader();

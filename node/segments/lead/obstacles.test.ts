@@ -15,14 +15,14 @@ function fill({ disk }: Machine): void {
   disk.faults = { ...disk.faults, capacityBytes };
 }
 
-describe('what keeps a record from being stored', () => {
-  test('is nothing while its members take it', async () => {
+describe('the reason why an append is blocked', () => {
+  test('is absent while the members accept records', async () => {
     const scenario = await Scenario.start({});
     await scenario.write(3);
     expect(scenario.leader().parts!.segments.obstacleOf(PARTITION)).toBeNull();
   });
 
-  test('is named by a leader whose members refuse it, or do not answer', async () => {
+  test('is named by a leader whose members reject it, or do not respond', async () => {
     const scenario = await Scenario.start({});
     const leader = scenario.leader();
     const [full, away] = scenario.followers();

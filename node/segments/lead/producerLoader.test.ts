@@ -26,13 +26,13 @@ function loaderFor(cluster: TestCluster): ProducerLoader {
   });
 }
 
-test('load() begins with nothing where there never was a segment before', async () => {
+test("load() starts with no producers for a partition's first segment", async () => {
   const cluster = new TestCluster(3).ok(createTopic('t', plan(1, 1, 2, 3)));
   const states = await loaderFor(cluster).load(cluster.segment(1));
   expect(states.encode(1)).toEqual(new ProducerStates().encode(1));
 });
 
-test('load() refuses above 0 when no earlier segment is there (ADR 0111)', async () => {
+test('load() fails above offset 0 if the previous segment is missing (ADR 0111)', async () => {
   const next = { endOffset: offset(150), replicas: places(2, 3, 1), next: plan(3, 3, 1, 2) };
   const cluster = new TestCluster(3).ok(createTopic('t', plan(1, 1, 2, 3)), close(1), {
     ...close(2),

@@ -161,7 +161,7 @@ describe('the checker of the shared cursor', () => {
     return history;
   }
 
-  test('passes what it may give', () => {
+  test('accepts a valid history', () => {
     checkSharedCursor(cursor(['a', 'b', 'c']), true);
     checkSharedCursor(cursor(['a', 'b', 'a', 'b', 'c']), false);
     checkCursorKept(cursor(['a', 'b', 'c']), 3);
@@ -176,7 +176,7 @@ describe('the checker of the shared cursor', () => {
     expect(() => checkSharedCursor(cursor(got), isFaultless)).toThrow(Violation);
   });
 
-  test('finds that a record comes for the first time behind a newer one', () => {
+  test('detects a first delivery that follows a newer record', () => {
     expect(() => checkCursorOrder(cursor(['a', 'c', 'a', 'b']))).toThrow(Violation);
   });
 
@@ -192,7 +192,7 @@ describe('the checker of the shared cursor', () => {
     expect(() => checkEmpty(history, 2, 20_000)).toThrow(Violation);
   });
 
-  test('finds that records come again after a crash', () => {
+  test('detects redelivery after a crash', () => {
     expect(() => checkCursorKept(cursor(['a', 'b', 'c', 'a']), 3)).toThrow(Violation);
   });
 });

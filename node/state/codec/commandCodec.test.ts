@@ -8,7 +8,7 @@ import { COMMAND_TYPES, anyCommand, commandOf } from '../testing/commandArbitrar
 import { COMMAND_NUMBERS, decodeCommand, encodeCommand } from './commandCodec.ts';
 import { COMMAND_FIELDS } from './commandFields.ts';
 
-test('docs/metadata-format.md has the fields of every command: UPDATE_GOLDEN=1 writes them again', () => {
+test('docs/metadata-format.md has the fields of every command: UPDATE_GOLDEN=1 regenerates them', () => {
   const byNumber = COMMAND_TYPES.toSorted((a, b) => COMMAND_NUMBERS[a] - COMMAND_NUMBERS[b]);
   const rows = byNumber.map(
     (type) =>
@@ -40,7 +40,7 @@ describe('encodeCommand() and decodeCommand()', () => {
     );
   });
 
-  test('keep the numbers that logs on disk hold', () => {
+  test('keep the released type numbers', () => {
     expect(COMMAND_NUMBERS).toEqual({
       Bootstrap: 1,
       MarkDiskLost: 3,
@@ -131,13 +131,13 @@ describe('encodeCommand() and decodeCommand()', () => {
     });
   });
 
-  test('keep the bytes that logs on disk hold', () => {
+  test('keep the released encoding', () => {
     const bytes = encodeCommand({ type: 'DeleteTopic', name: 'orders', topicId: 3 });
     const name = [6, 0, 0, 0, 111, 114, 100, 101, 114, 115];
     expect([...bytes]).toEqual([1, 21, ...name, 3, 0, 0, 0, 0, 0, 0, 0]);
   });
 
-  test('refuse versions and types that are not known', () => {
+  test('reject versions and types that are not known', () => {
     const bytes = encodeCommand({ type: 'MarkDiskLost', diskId: 'd'.repeat(32) });
     const withByte = (at: number, value: number): Uint8Array => bytes.with(at, value);
     const unknown = [0, 2, 6, 14, 15, 18, 255].map((number) => withByte(1, number));
@@ -146,7 +146,7 @@ describe('encodeCommand() and decodeCommand()', () => {
     }
   });
 
-  test('refuse what is cut short, too long or out of range', () => {
+  test('reject input that is truncated, too long or out of range', () => {
     const bytes = encodeCommand({ type: 'DeleteTopic', name: 'topic', topicId: 1 });
     for (let length = 0; length < bytes.length; length += 1) {
       expect(codeOf(() => decodeCommand(bytes.subarray(0, length)))).toBe('MALFORMED');
@@ -159,7 +159,7 @@ describe('encodeCommand() and decodeCommand()', () => {
     );
   });
 
-  test('survive damage: a command that encodes to the same bytes, or a refusal', () => {
+  test('survive damage: a command that encodes to the same bytes, or a rejection', () => {
     const samples = fc.sample(anyCommand, { numRuns: 300 }).map(encodeCommand);
     fuzz(1, samples, (bytes) => {
       const again = encodeCommand(decodeCommand(bytes));

@@ -25,7 +25,7 @@ test.each([
   },
   { file: 'commands-5.txt', first: 80, last: 91, also: ['UpdateSharesAndFailures'] },
   { file: 'commands-6.txt', first: 111, last: 141, also: ['UpdateMirrors'] },
-])('the released commands of $file are read as they were meant', ({ file, first, last, also }) => {
+])('the released commands of $file are decoded correctly', ({ file, first, last, also }) => {
   const types = new Set<CommandType>();
   const withHex = (_: string, value: unknown) =>
     value instanceof Uint8Array ? toHex(value) : value;

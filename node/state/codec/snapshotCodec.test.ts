@@ -95,7 +95,7 @@ describe('encodeSnapshot() and decodeSnapshot()', () => {
     }
   });
 
-  test('slices are of the state at the call, whatever is applied before the last one is taken', () => {
+  test('slices show the state at the call, even if commands are applied meanwhile', () => {
     const { state, source } = richWorld();
     const before = encodeSnapshot(state);
     const slices = snapshotSlices(state);
@@ -138,7 +138,7 @@ describe('encodeSnapshot() and decodeSnapshot()', () => {
     expect([...decodeInSlices(bytes)].length).toBeGreaterThan(bytes.length / SLICE_BYTES - 1);
   });
 
-  test('give the same bytes whatever the order in which the state came to be', () => {
+  test('give the same bytes for the same state, whatever its history', () => {
     const one = new TestCluster(3).ok(createTopic('a', plan(1, 1, 2, 3)));
     const first = one.ok(close(1, { endOffset: offset(7) })).state;
     const back = decodeSnapshot(encodeSnapshot(first));
@@ -148,20 +148,20 @@ describe('encodeSnapshot() and decodeSnapshot()', () => {
     expect(encodeSnapshot(back)).toEqual(encodeSnapshot(first));
   });
 
-  test('keep the first bytes that snapshots on disk have', () => {
+  test('keep the released header', () => {
     const bytes = encodeSnapshot(new MutableMetadata());
     expect([...bytes.subarray(0, 6)]).toEqual([0x57, 0x52, 0x4d, 0x53, 3, 0]);
     expect(bytes.length).toBe(6 + 8 + 1 + 4 * 8 + 4 * 8 + 5 * 4 + 4);
   });
 
-  test('refuse a version that is not known', () => {
+  test('reject a version that is not known', () => {
     const bytes = encodeSnapshot(richState());
     for (const version of [0, 2, 11]) {
       expect(codeOf(withChecksum(bytes.with(4, version)))).toBe('UNSUPPORTED_VERSION');
     }
   });
 
-  test('refuse every changed byte and every cut', () => {
+  test('reject every changed byte and every truncation', () => {
     const bytes = encodeSnapshot(new TestCluster(3).ok(createTopic('a', plan(1, 1, 2, 3))).state);
     for (let at = 0; at < bytes.length; at += 1) {
       const expected = at === 4 || at === 5 ? 'UNSUPPORTED_VERSION' : 'MALFORMED';
@@ -170,7 +170,7 @@ describe('encodeSnapshot() and decodeSnapshot()', () => {
     }
   });
 
-  test('refuse or read, but never break, with bytes changed and the checksum made right', () => {
+  test('never crash on changed bytes with a valid checksum', () => {
     const random = new SeededRandom(testSeed());
     const cluster = new TestCluster(4).ok(createTopic('a', plan(1, 1, 2, 3)), close(1));
     const bytes = encodeSnapshot(cluster.state);
@@ -186,7 +186,7 @@ describe('encodeSnapshot() and decodeSnapshot()', () => {
     expect(refused).toBeGreaterThan(effort(100, 500));
   });
 
-  test('survive damage, with and without a right checksum', () => {
+  test('survive damage, with and without a valid checksum', () => {
     const cluster = new TestCluster(4).ok(createTopic('a', plan(1, 1, 2, 3)), close(1));
     const bytes = encodeSnapshot(cluster.state);
     fuzz(1, [bytes], decodeSnapshot);
@@ -195,7 +195,7 @@ describe('encodeSnapshot() and decodeSnapshot()', () => {
     });
   });
 
-  test('refuse a state that breaks an invariant', () => {
+  test('reject a state that breaks an invariant', () => {
     expect(() => decodeSnapshot(encodeSnapshot(brokenChain()))).toThrow('must touch');
   });
 });

@@ -14,7 +14,7 @@ function limit(principal: string, changes: UserLimitChanges): Command {
   return { type: 'AlterUserLimits', principal, changes };
 }
 
-test('limits are changed one by one, and a user without any is forgotten', () => {
+test('quotas are changed one by one, and a user without any is forgotten', () => {
   const subject = cluster().ok(
     limit('*', { connections: 10 }),
     limit('alice', { connections: UNLIMITED, requestsPerSecond: 5 }),
@@ -33,13 +33,13 @@ test.each([
   ['alice', { connections: 0 }, 'connections must be 1 to 1000000 or unlimited, not 0'],
   ['alice', { produceBytesPerSecond: 1000 }, 'must be 65536 to'],
   ['alice', { speed: 1 } as UserLimitChanges, 'speed is not known'],
-])('a limit of "%s" to %j is refused', (principal, changes, message) => {
+])('a quota of "%s" to %j is rejected', (principal, changes, message) => {
   const result = cluster().apply(limit(principal, changes));
   expect(result).toMatchObject({ ok: false, code: 'INVALID_CONFIG' });
   expect(result).toHaveProperty('message', expect.stringContaining(message));
 });
 
-test('limits are refused below feature level 2', () => {
+test('quotas are rejected below feature level 2', () => {
   const result = new TestCluster(1).apply(limit('alice', { connections: 1 }));
   expect(result).toMatchObject({ ok: false, code: 'FEATURE_UNAVAILABLE' });
 });

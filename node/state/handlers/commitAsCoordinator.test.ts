@@ -31,7 +31,7 @@ function apply(...commits: readonly CoordinatorCommit[]): ApplyResult {
 const refusal = (code: string) => ({ value: { refused: [{ index: 0, position: 0, code }] } });
 const saved = () => cluster.state.groups.get('g')?.get('t')?.get(0);
 
-test('keeps texts and deletes positions, but only for the coordinator', () => {
+test('stores offset metadata and deletes offsets, but only for the coordinator', () => {
   const commit = (epoch: number, to: number | null, text = ''): ApplyResult =>
     apply(commitTo(to, { text, epoch }));
 
@@ -47,7 +47,7 @@ test('keeps texts and deletes positions, but only for the coordinator', () => {
   expect(cluster.state.groups.has('g')).toBe(false);
 });
 
-test('that is applied late, or again, changes nothing that was committed since', () => {
+test('a late or duplicate commit changes nothing that was committed since', () => {
   const since: LogIndex = cluster.state.lastApplied;
   const late = [commitTo(5, { since }), commitTo(7, { since })]; // in one command, in their order
   expect(apply(...late)).toMatchObject({ value: { refused: [] } });

@@ -30,7 +30,7 @@ function left({ state }: TestCluster): readonly number[] {
   return state.topics.get('t')?.partitions[0]?.segments ?? [];
 }
 
-test('empty segments go as soon as the size of a later one is known', () => {
+test('empty segments are removed as soon as the size of a later one is known', () => {
   const cluster = sealed(100, 0, 0, 0);
   expect(left(cluster)).toEqual([1, 2, 3, 4, 5]);
   expect(left(cluster.ok(sized(1, 2)))).toEqual([1, 2, 3, 4, 5]);
@@ -41,11 +41,11 @@ test('empty segments go as soon as the size of a later one is known', () => {
   expect(left(cluster)).toEqual([1, 5, 6]);
 });
 
-test('in a partition that never had a record, too', () => {
+test('empty segments are also removed from a partition that never had a record', () => {
   expect(left(sealed(0, 0, 0).ok(sized(1, 2, 3)))).toEqual([3, 4]);
 });
 
-test('segments with records stay, and what is before them when it has some', () => {
+test('segments with records stay, and empty ones go only right before a sized segment', () => {
   expect(left(sealed(10, 0, 10, 0, 10).ok(sized(5)))).toEqual([1, 2, 3, 5, 6]);
   expect(left(sealed(10, 0, 10, 0, 10).ok(sized(3, 5)))).toEqual([1, 3, 5, 6]);
 });
@@ -67,7 +67,7 @@ test('a hole stays marked (S4)', () => {
   expect(left(cluster)).toEqual([1, 2, 3, 4]);
 });
 
-test('a copy that moves is told to go with the others', () => {
+test('a replica that is being moved is deleted with the others', () => {
   const cluster = sealed(100, 0, 0);
   cluster.ok({ type: 'PlanMove', segmentId: segmentId(2), from: place(1), to: place(4) });
   cluster.ok(sized(3));
@@ -79,7 +79,7 @@ test('a copy that moves is told to go with the others', () => {
   expect(left(cluster)).toEqual([1, 3, 4]);
 });
 
-test('a long row goes in several steps', () => {
+test('a long run of empty segments is removed in several steps', () => {
   const count = 2 * MAX_EMPTY_BEFORE_SEGMENT + 1;
   const cluster = sealed(...Array.from({ length: count }, () => 0));
   expect(left(cluster.ok(sized(count)))).toHaveLength(count + 1 - MAX_EMPTY_BEFORE_SEGMENT);

@@ -52,7 +52,7 @@ const state = (): unknown => {
 };
 
 describe('a move', () => {
-  test('replaces the old copy in the same command in which the new one counts', () => {
+  test('swaps the old replica for the new one in a single command', () => {
     cluster.ok(move(2, 4));
     expect(state()).toEqual([[1, 2, 3], [4], [], 1]);
     cluster.ok(offer(4));
@@ -66,7 +66,7 @@ describe('a move', () => {
     expect(state()).toEqual([[1, 2, 4], [], [], 0]);
   });
 
-  test('ends with its target: dropped, lost, or needed no more', () => {
+  test('ends when its target is dropped, lost or no longer needed', () => {
     cluster.ok(move(2, 4), { type: 'DropCopies', segmentId: id, places: places(4) });
     expect(state()).toEqual([[1, 2, 3], [], [4], 0]);
     cluster.ok(move(2, 5), lose(5));
@@ -76,7 +76,7 @@ describe('a move', () => {
     checkInvariants(cluster.state);
   });
 
-  test('is refused beside another one, to a node with a copy, from one without, and when copies lack', () => {
+  test('is rejected during another move, to a holder, from a non-holder, or if under-replicated', () => {
     expect(cluster.apply(move(4, 5))).toMatchObject({ message: expect.stringContaining('none') });
     expect(cluster.apply(move(1, 2))).toMatchObject({ code: 'CONFLICT' });
     cluster.ok(move(1, 4));
@@ -87,13 +87,13 @@ describe('a move', () => {
   });
 });
 
-describe('an offered copy', () => {
-  test('that is one too many goes', () => {
+describe('an offered replica', () => {
+  test('is deleted if it is surplus', () => {
     cluster.ok({ type: 'PlanCopies', segmentId: id, places: places(4) }, offer(4));
     expect(state()).toEqual([[1, 2, 3], [], [4], 0]);
   });
 
-  test('does not count when it was deleted since, though all looks as it did', () => {
+  test('is rejected if it was deleted since, even if the placement is the same again', () => {
     cluster.ok(move(2, 4));
     const late = offer(4);
     cluster.ok(offer(4), confirm(2)); // the offer came twice
@@ -105,7 +105,7 @@ describe('an offered copy', () => {
     expect(state()).toEqual([[1, 2, 3], [4], [], 1]);
   });
 
-  test('is refused of a place that nobody planned, or of a segment that is gone', () => {
+  test('is rejected for an unplanned disk or a deleted segment', () => {
     expect(cluster.apply(offer(5))).toMatchObject({ code: 'CONFLICT' });
     expect(cluster.apply({ ...offer(5), segmentId: segmentId(99) } as Command)).toMatchObject({
       code: 'SEGMENT_NOT_FOUND',
@@ -123,7 +123,7 @@ describe('a decommission', () => {
     expect(cluster.state.leavingNodes.size).toBe(0);
   });
 
-  test('needs nodes for all copies among those that stay', () => {
+  test('needs enough remaining nodes for all replicas', () => {
     cluster.ok(leave(4), leave(5), leave(6), leave(6));
     const message = expect.stringMatching(/ 2 nodes would remain, but topic \w+ has 3 replicas$/);
     expect(cluster.apply(leave(3))).toMatchObject({ code: 'NOT_ENOUGH_REPLICAS', message });

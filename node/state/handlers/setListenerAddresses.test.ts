@@ -36,7 +36,7 @@ test('clients of a listener get its address, or that of the default one', () => 
   checkInvariants(restored);
 });
 
-test('the addresses of a node go with the node, and when none are left', () => {
+test("a node's addresses are removed with the node, or by an empty list", () => {
   const leaving = { type: 'SetLeaving', nodeId: nodeId(1), isLeaving: true, nowMs: 1 } as const;
   const subject = cluster().ok(set(1, TLS), set(2, TLS), set(2));
   expect([...subject.state.listenerAddresses.keys()]).toEqual([1]);
@@ -50,6 +50,6 @@ test.each([
   ['MALFORMED', set(1, TLS, TLS)],
   ['MALFORMED', set(1, { listener: 'a b', address: 'a:1' })],
   ['MALFORMED', set(1, { listener: 'a', address: 'nowhere' })],
-])('%s: what no client could use is refused', (code, command) => {
+])('%s: an unusable address is rejected', (code, command) => {
   expect(cluster().apply(command)).toMatchObject({ ok: false, code });
 });

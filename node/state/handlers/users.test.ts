@@ -45,7 +45,7 @@ function withVerifier(change: Partial<ScramVerifier>): Command {
 /** The last command of a cluster with two earlier ones has the index 5. */
 const BEFORE = logIndex(3);
 
-describe('a command about users and rules is refused', () => {
+describe('a command about users and ACLs is rejected', () => {
   test.each<[string, ErrorCode, Command[], Command]>([
     ['for everybody as a user', 'INVALID_CONFIG', [], put('*')],
     ['for a user without a name', 'INVALID_CONFIG', [], put('')],
@@ -107,7 +107,7 @@ describe('a command about users and rules is refused', () => {
   });
 });
 
-test('a repeat of what has taken place changes nothing, however late it comes', () => {
+test('a retry of an applied command changes nothing, however late it is', () => {
   const subject = cluster(put('alice'), alter({ add: [RULE] }));
   const before = subject.state.users.get('alice');
   subject.ok(put('alice', 1, BEFORE), alter({ add: [RULE] }, BEFORE));
@@ -115,7 +115,7 @@ test('a repeat of what has taken place changes nothing, however late it comes', 
   expect([...subject.state.rules]).toEqual([RULE]);
 });
 
-test('AlterRules replaces rules in one step; a rule that is removed and added stays', () => {
+test('AlterRules replaces ACLs atomically, and keeps one that is both removed and added', () => {
   const denied: AccessRule = { ...RULE, effect: 'deny' };
   const subject = cluster(alter({ add: [RULE, denied] }));
   const other: AccessRule = { ...RULE, pattern: 'prefix' };
@@ -123,7 +123,7 @@ test('AlterRules replaces rules in one step; a rule that is removed and added st
   expect([...subject.state.rules]).toEqual([denied, other]);
 });
 
-test('the rules about a deleted user stay', () => {
+test('the ACLs of a deleted user stay', () => {
   const subject = cluster(put('alice'), alter({ add: [RULE] }), remove('alice'));
   expect([subject.state.users.size, subject.state.rules.size]).toEqual([0, 1]);
 });

@@ -102,7 +102,7 @@ test('a catalog is repaired after it was rewritten, and without its copy the adv
 });
 
 test.each(['EIO', 'ENOSPC', 'EMFILE'] as const)(
-  'each call of a life may fail once with %s',
+  'each disk call of a run may fail once with %s',
   async (errno) => {
     for (let after = 0, isPastTheEnd = false; !isPastTheEnd; after += 1) {
       const world = new EmbeddedWorld({ sync: after % 2 === 0 ? 'always' : 'none' });

@@ -85,7 +85,7 @@ test('a full disk can be freed, and an overtaken cursor can follow the advice', 
   expect(cursor.read().map(({ offset }) => offset)).toEqual([next - 1, next]);
 });
 
-test('while records wait for space that others have taken, commits and deletions go on', async () => {
+test('while records wait for space that others have taken, commits and deletions continue', async () => {
   const { clock, disk, topic, settle } = make();
   await settle(topic.writeFrom(Array<Uint8Array>(100).fill(VALUE)));
   disk.faults = { ...NO_FAULTS, capacityBytes: disk.usedBytes() };
@@ -182,7 +182,7 @@ test('damage at the end of a segment does not pass for a crash, which would drop
 });
 
 test.each(['always', 'none'] as const)(
-  'with sync %s, commits go on indefinitely after others have filled the disk',
+  'with sync %s, commits continue indefinitely after others have filled the disk',
   async (sync) => {
     const { clock, disk, topic, reopen, settle } = make(sync);
     await settle(topic.writeFrom(Array<string>(2000).fill('a')));

@@ -19,7 +19,7 @@ function make(sync: 'always' | 'none' = 'always', faults: Partial<SimDiskFaults>
 }
 
 describe('EmbeddedStore', () => {
-  test('stores records by topic, shares one promise a turn, and finds them again', async () => {
+  test('stores records by topic, shares one promise per turn, and reads them back', async () => {
     const { clock, disk, open } = make();
     const store = open();
     const first = store.topic('a').append(encodeUtf8('one'));
@@ -114,13 +114,13 @@ describe('EmbeddedStore', () => {
     'a size as text': [(topic) => topic.read(0, '9' as never), 'The maxBytes of read() must be'],
     'a Date': [(topic) => topic.offsetAt(new Date(0) as never), 'write value.getTime()'],
   };
-  test.each(Object.entries(refused))('refuses %s, and stores nothing', (_, [call, message]) => {
+  test.each(Object.entries(refused))('rejects %s, and stores nothing', (_, [call, message]) => {
     const topic = make().open().topic('t');
     expect(() => call(topic)).toThrow(message);
     expect(topic.nextOffset).toBe(0);
   });
 
-  test('keeps keys, headers and times; a batch has one time where none is given', async () => {
+  test('keeps keys, headers and timestamps, with one default timestamp per batch', async () => {
     const { clock, open } = make();
     const topic = open().topic('t');
     const nowMs = Math.floor(clock.wallMs());
@@ -162,7 +162,7 @@ describe('EmbeddedStore', () => {
     }
   });
 
-  test('refuses what is too large or comes after the close', async () => {
+  test('rejects oversized records, and writes after close', async () => {
     const { clock, open } = make();
     const store = open();
     const topic = store.topic('t');
@@ -204,7 +204,7 @@ describe('EmbeddedStore', () => {
     expect(decodeUtf8(record!.value!)).toBe('one');
   });
 
-  test('goes on without a pause when nothing is synced, and bounds what waits when it is', () => {
+  test('never pauses without syncs, and bounds pending writes with them', () => {
     const value = new Uint8Array(1000).fill(7);
     const unsynced = make('none').open().topic('t');
     for (let i = 0; i < 40_000; i += 1) unsynced.push(value);

@@ -9,7 +9,7 @@ const RELEASED =
   '030000000100000003000000343a31020000000100000003000000343a30010000000170170000282300000100' +
   '00000500000072616e6765020000000102';
 
-test('a released group with a classic member is read as it was meant', () => {
+test('a stored group of an earlier release with a classic member is decoded correctly', () => {
   const group = decodeAssigned(fromHex(RELEASED));
   expect(group).toEqual({
     state: 'Reconciling',

@@ -7,7 +7,7 @@ import { ModelLog } from './modelLog.ts';
 import { ModelCluster } from './modelSource.ts';
 import { ENTRY, Trial, fill } from './trial.ts';
 
-test('a worker refuses another cluster, or the destination itself, and changes nothing', async () => {
+test('a worker rejects another cluster, or the destination itself, and changes nothing', async () => {
   const trial = await new Trial().start();
   trial.sourceLog('a');
   (await trial.work(2000)).stop();
