@@ -54,7 +54,7 @@ const SCHEMAS = Object.entries({
 }).map(([name, schema]) => [name, schema as unknown as Schema] as const);
 
 describe('the CustomResourceDefinitions', () => {
-  test.each(['crds', 'helm/walrus/crds'])('are what %s holds: run `npm run crds`', (folder) => {
+  test.each(['crds', 'helm/walrus/crds'])('match %s: run `npm run crds`', (folder) => {
     for (const { kind, definition } of DEFINITIONS) {
       const file = `${kind.toLowerCase()}s.walrus.io.yaml`;
       const text = fs.readFileSync(path.join(ROOT, folder, file), 'utf8');
@@ -69,7 +69,7 @@ describe('the CustomResourceDefinitions', () => {
     expect(documents.slice(0, definitions.length)).toEqual(definitions);
   });
 
-  test('docs/kubernetes-reference.md is made from them: run `npm run crds`', () => {
+  test('docs/kubernetes-reference.md is generated from them: run `npm run crds`', () => {
     const file = path.join(ROOT, 'docs', 'kubernetes-reference.md');
     expect(fs.readFileSync(file, 'utf8')).toBe(referenceDocument());
   });
@@ -102,14 +102,14 @@ describe('the CustomResourceDefinitions', () => {
     expect(fields.length).toBeGreaterThan(80);
   });
 
-  test('has as `config` settings that the nodes know', () => {
+  test('have only node settings under `config`', () => {
     const unknown = Object.keys(spec.properties.config.properties).filter(
       (name) => !(SETTING_NAMES as readonly string[]).includes(name),
     );
     expect(unknown).toEqual([]);
   });
 
-  test('takes what the nodes take, to the edge: those of e2e/crd are asked of an API server', () => {
+  test('agree with the nodes on the boundary values that e2e/crd sends to an API server', () => {
     for (const { spec: given, isTaken } of settingEdges()) {
       expect([given, problemsOf(given).length === 0]).toEqual([given, isTaken]);
     }
@@ -118,13 +118,13 @@ describe('the CustomResourceDefinitions', () => {
     }
   });
 
-  test.each(CONFIG_RULES)('has a rule of the nodes about several settings: $message', (rule) => {
+  test.each(CONFIG_RULES)("include the nodes' cross-setting rule: $message", (rule) => {
     const refused = CREATIONS.filter(({ refusal }) => rule.message.startsWith(refusal ?? '-'));
     expect(refused.length).toBeGreaterThan(0);
     for (const { spec: given } of refused) expect(problemsOf(given)).toHaveLength(1);
   });
 
-  test.each(EXAMPLES)('has %s in crds/examples, which is told of in docs/kubernetes.md', (name) => {
+  test.each(EXAMPLES)('have %s in crds/examples, and docs/kubernetes.md mentions it', (name) => {
     const text = fs.readFileSync(path.join(ROOT, 'crds', 'examples', name), 'utf8');
     for (const document of parseAllDocuments(text)) {
       const example = document.toJS() as Example;

@@ -19,7 +19,7 @@ function fieldsOf(schema: Schema, at: string): readonly string[] {
   return [at, ...inner];
 }
 
-test('the fields are those of crds: run `UPDATE_GOLDEN=1 npm test -- operator/api`', () => {
+test('the fields match the CRDs: run `UPDATE_GOLDEN=1 npm test -- operator/api`', () => {
   // Literal types, known in every field; here any schema is walked.
   const fields = [
     ...fieldsOf(spec as unknown as Schema, 'spec'),

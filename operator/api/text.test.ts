@@ -17,7 +17,7 @@ describe('cutText()', () => {
     expect(cutText(text, bytesMax)).toBe(cut);
   });
 
-  test('keeps to the bytes and to whole characters, and takes as many as fit', () => {
+  test('keeps as many whole characters as fit into the byte limit', () => {
     const text = fc.string({ unit: 'binary', maxLength: 40 });
     const check = fc.property(text, fc.integer({ min: 3, max: 100 }), (whole, bytesMax) => {
       const cut = cutText(whole, bytesMax);

@@ -7,6 +7,6 @@ test.each([
   [{}, null],
   [{ [OPERATOR_ANNOTATION]: '' }, null],
   [{ [OPERATOR_ANNOTATION]: 'a/b' }, 'a/b'],
-])('with the annotations %j the operator %j looks after it', (annotations, operator) => {
+])('with the annotations %j the operator %j manages it', (annotations, operator) => {
   expect(operatorOf({ metadata: { annotations } } as unknown as WalrusCluster)).toBe(operator);
 });

@@ -118,7 +118,7 @@ function restart(uid: string): RiskyAction {
 }
 
 describe('the applier', () => {
-  test('sets what it owns, and neither the replicas nor what others have set', async () => {
+  test('sets its own fields, but not the replica count or the fields of other managers', async () => {
     expect(await write({ type: 'Apply', object: statefulSet('one') })).toBe('done');
     expect(await act(scale(5))).toBe('done');
     const metadata = { namespace: NAMESPACE, name: 'sea' };
@@ -131,7 +131,7 @@ describe('the applier', () => {
     expect(specOf('StatefulSet')).toEqual({ image: 'two', replicas: 5, note: 'mine' });
   });
 
-  test('leaves the replicas with which it has made it, once it does not set them any more', async () => {
+  test('keeps the initial replica count when it stops setting that field', async () => {
     const { spec, ...object } = statefulSet('one');
     await write({
       type: 'Apply',
@@ -148,7 +148,7 @@ describe('the applier', () => {
     expect(specOf('StatefulSet')).toEqual({ image: 'one', replicas: 3 });
   });
 
-  test('takes back what it does not set any more', async () => {
+  test('removes fields that it no longer sets', async () => {
     const { spec, ...object } = statefulSet('one');
     const before = { ...object, spec: { ...(spec as object), extra: { deep: true } } };
     await write({ type: 'Apply', object: before });
@@ -156,7 +156,7 @@ describe('the applier', () => {
     expect(specOf('StatefulSet')).toEqual({ image: 'one', replicas: 1 });
   });
 
-  test('scales and annotates only what has not changed since', async () => {
+  test('scales and annotates only objects that are unchanged since they were read', async () => {
     await write({ type: 'Apply', object: statefulSet('one') });
     const old = scale(3);
     await write({ type: 'Apply', object: statefulSet('two') });
@@ -169,7 +169,7 @@ describe('the applier', () => {
     expect(cluster().metadata.annotations).toEqual({ a: 'b' });
   });
 
-  test('deletes by UID: not what has taken the name, and what is gone is gone', async () => {
+  test('deletes by UID: spares a new object of the same name, and ignores a missing one', async () => {
     const metadata = { namespace: NAMESPACE, name: 'sea-2' };
     const { uid } = server.put({ kind: 'Pod', metadata, spec: {} }).metadata;
     expect(await act(restart('another'))).toMatchObject({ status: 409 });
@@ -180,7 +180,7 @@ describe('the applier', () => {
     expect(await act(restart(uid))).toBe('done');
   });
 
-  test('deletes a pod that serves nothing only as it was seen: it may serve by now', async () => {
+  test('deletes a pod that is not serving only if it is unchanged since it was observed', async () => {
     const metadata = { namespace: NAMESPACE, name: 'sea-2' };
     const { uid, resourceVersion } = server.put({ kind: 'Pod', metadata, spec: {} }).metadata;
     const ungated = { ...restart(uid), isGated: false, isWithinBudget: false } as RiskyAction;
@@ -195,7 +195,7 @@ describe('the applier', () => {
     expect(pod()?.['deletionTimestamp']).toBeDefined();
   });
 
-  test('takes no place back whose volume is there, or being made', async () => {
+  test('does not scale away a pod whose volume is bound or being provisioned', async () => {
     await write({ type: 'Apply', object: statefulSet('one') });
     await act(scale(5));
     const metadata = { namespace: NAMESPACE, name: 'data-sea-5' };
@@ -214,7 +214,7 @@ describe('the applier', () => {
     expect(await act(takenBack())).toBe('done');
   });
 
-  test('restarts by eviction, and takes the No of a PodDisruptionBudget for No', async () => {
+  test('restarts by eviction, and respects a denial by the PodDisruptionBudget', async () => {
     const labels = { app: 'sea' };
     const status = { conditions: [{ type: 'Ready', status: 'True' }] };
     const uids = [1, 2, 3].map((ordinal) => {
@@ -236,7 +236,7 @@ describe('the applier', () => {
   });
 
   test.each([400, 403, 422, 500])(
-    'takes an eviction that is answered with %i for refused, not for a failure of the pass',
+    'treats status %i for an eviction as a rejection, not as a failed reconcile',
     async (status) => {
       const metadata = { namespace: NAMESPACE, name: 'sea-2' };
       const { uid } = server.put({ kind: 'Pod', metadata, spec: {} }).metadata;
@@ -256,7 +256,7 @@ describe('the applier', () => {
       'computes the budget',
       { causes: [{ reason: 'DisruptionBudget', message: 'm' }], retryAfterSeconds: 10 },
     ],
-  ])('takes no No of a budget for it while the API server %s', async (_, details) => {
+  ])('does not blame the budget for a 429 while the API server %s', async (_, details) => {
     const metadata = { namespace: NAMESPACE, name: 'sea-2' };
     const { uid } = server.put({ kind: 'Pod', metadata, spec: {} }).metadata;
     server.onRequest = ({ resource }) => {
@@ -266,7 +266,7 @@ describe('the applier', () => {
     expect(await act(restart(uid))).toMatchObject({ name: 'AdminRefusal', reason: 'Busy' });
   });
 
-  test('asks the leader once more before a restart, and takes No and silence for No', async () => {
+  test('checks with the leader again before a restart, and treats no response as a denial', async () => {
     const metadata = { namespace: NAMESPACE, name: 'sea-2' };
     const { uid } = server.put({ kind: 'Pod', metadata, spec: {} }).metadata;
     verdict = { isAllowed: false, epoch: 1, reason: 'SegmentQuorum', message: 'no' };
@@ -277,7 +277,7 @@ describe('the applier', () => {
     expect(server.find('Pod', NAMESPACE, 'sea-2')?.metadata['deletionTimestamp']).toBeUndefined();
   });
 
-  test('does nothing at all once its term has ended, neither at the API server nor at nodes', async () => {
+  test('sends nothing to the API server or the nodes once its term has ended', async () => {
     await write({ type: 'Apply', object: statefulSet('one') });
     const actions: RiskyAction[] = [
       scale(3),
@@ -303,7 +303,7 @@ describe('the applier', () => {
   });
 });
 
-test('whatever it asks of the API server ends with its term', async () => {
+test('aborts its requests to the API server when its term ends', async () => {
   const signals: (AbortSignal | undefined)[] = [];
   client.onWritten = ({ signal }) => signals.push(signal);
   await write({ type: 'Apply', object: statefulSet('one') });
@@ -329,7 +329,7 @@ test('whatever it asks of the API server ends with its term', async () => {
   expect(signals).toEqual(Array(7).fill(term.signal));
 });
 
-describe('the recorder of events', () => {
+describe('the event recorder', () => {
   function recorder(identity = 'a'): EventRecorder {
     return new EventRecorder({
       api: client,
@@ -347,7 +347,7 @@ describe('the recorder of events', () => {
     await told;
   }
 
-  test('tells the same once in a while, and again after it', async () => {
+  test('records a repeated event once per interval', async () => {
     const events = recorder();
     await record(events, 'one');
     await record(events, 'one');
@@ -360,7 +360,7 @@ describe('the recorder of events', () => {
     expect(server.all('Event')).toHaveLength(3);
   });
 
-  test('tells the same of another generation, or of another pod, at once', async () => {
+  test('records the same event at once for another generation or pod', async () => {
     const events = recorder();
     await record(events, 'one');
     server.put({ kind: KIND, metadata: { namespace: NAMESPACE, name: 'sea' }, spec: { a: 1 } });
@@ -371,7 +371,7 @@ describe('the recorder of events', () => {
     expect(server.all('Event')).toHaveLength(4);
   });
 
-  test('has the times by which kubectl sorts', async () => {
+  test('sets the timestamps by which kubectl sorts', async () => {
     await scheduler.run(5000);
     await record(recorder(), 'one');
     const time = '1970-01-01T00:00:05.000Z';
@@ -385,14 +385,14 @@ describe('the recorder of events', () => {
     ]);
   });
 
-  test('cuts what the API server would refuse as too long, which it counts in bytes', async () => {
+  test("truncates messages to the API server's limit in bytes", async () => {
     const events = recorder('operator-'.repeat(20));
     await record(events, `${'ü'.repeat(600)} 🌊`);
     const [event] = server.all('Event');
     expect(event?.['message']).toBe(`${'ü'.repeat(510)}…`);
   });
 
-  test('what another one has told of the same state before a crash is not told again', async () => {
+  test('does not repeat an event that another operator recorded before a crash', async () => {
     await record(recorder(), 'one');
     await record(recorder(), 'one');
     expect(server.all('Event')).toHaveLength(1);

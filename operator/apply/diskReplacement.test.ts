@@ -80,13 +80,13 @@ describe('the disk of a node', () => {
     expect(await replace()).toEqual(ALL);
   });
 
-  test('continues after a crash in the midst, when its copies are missing', async () => {
+  test('continues after a crash halfway, when its replicas are missing', async () => {
     loss = { isLost: true, blocked: 0 };
     underReplicated = 3;
     expect(await replace()).toEqual(ALL);
   });
 
-  test('is given up when the missing copies have no other place than the new one', async () => {
+  test('is given up if the missing replicas can only go to the new disk', async () => {
     held = [9, 9];
     underReplicated = 5;
     expect(await replace()).toEqual(ALL);
@@ -103,14 +103,14 @@ describe('the disk of a node', () => {
     ['HostIsBack', () => void (hosts = ['h2'])],
     ['LastCopies', () => void (loss = { isLost: false, blocked: 1 })],
     ['CopiesMissing', () => void (underReplicated = 1)],
-  ])('stays when something speaks for it: %s', async (reason, happen) => {
+  ])('is kept if there is a reason to: %s', async (reason, happen) => {
     happen();
     await expect(replace()).rejects.toMatchObject({ reason });
     expect(done).toEqual([]);
     expect(await replace({ isByWord: true })).toEqual(ALL);
   });
 
-  test('is no matter when the cluster does not count on it', async () => {
+  test('needs only a pod deletion if the cluster has not registered it', async () => {
     expect(await replace({ diskId: null, claim: null })).toEqual(['delete pods/sea-2 p2']);
   });
 });

@@ -65,7 +65,7 @@ describe('the metrics of an operator', () => {
     return text.split('\n').filter((line) => line.startsWith(about));
   }
 
-  test('say what it does, counters from zero on', async () => {
+  test('report its activity, with counters that start at zero', async () => {
     expect(await lines('walrus_operator_actions_total')).toEqual([
       'walrus_operator_actions_total{action="Bootstrap"} 0',
       'walrus_operator_actions_total{action="Scale"} 0',
@@ -96,7 +96,7 @@ describe('the metrics of an operator', () => {
     expect(text.join('\n')).not.toContain('request_seconds_count{verb="WATCH"}');
   });
 
-  test('say how its clusters are, and nothing of them once another operator leads', async () => {
+  test('report the state of its clusters, but only while it leads', async () => {
     const about = 'walrus_operator_cluster_';
     const sea = 'namespace="ocean",walrus_cluster="sea"';
     metrics.passing(operator.clusters[0] as WalrusCluster)(true);
@@ -115,7 +115,7 @@ describe('the metrics of an operator', () => {
     expect(await lines(`${about}last_pass`)).toEqual([]); // it was of another term
   });
 
-  test('name the clusters that another installation looks after, and say nothing else of them', async () => {
+  test('only list the clusters that another installation manages', async () => {
     const about = 'walrus_operator_cluster_';
     const lake = cluster('lake', 'red/a');
     operator.clusters = [lake];
@@ -127,7 +127,7 @@ describe('the metrics of an operator', () => {
     expect(await lines(about)).toEqual([]);
   });
 
-  test('forget a cluster that is gone; a pass that failed is not its last one', async () => {
+  test('drop a deleted cluster, and do not count a failed reconcile as the last one', async () => {
     const about = 'walrus_operator_cluster_last_pass';
     const [sea, lake] = operator.clusters as [WalrusCluster, WalrusCluster];
     metrics.passing(sea)(true);

@@ -51,7 +51,7 @@ class Bench {
 }
 
 describe('a work queue', () => {
-  test('works on a key once however often it is added, and once more when it came meanwhile', async () => {
+  test('deduplicates a key, and processes it again if it was added meanwhile', async () => {
     const bench = new Bench();
     for (let i = 0; i < 5; i += 1) bench.queue.add('a');
     bench.scheduler.schedule(50, () => {
@@ -62,7 +62,7 @@ describe('a work queue', () => {
     expect(bench.isTorn).toBe(false);
   });
 
-  test('works on as many keys at once as it has workers, each by one', async () => {
+  test('processes one key per worker, and no key on two workers', async () => {
     const bench = new Bench(2);
     for (const key of ['a', 'b', 'c', 'd', 'e']) bench.queue.add(key);
     expect(bench.queue.depth).toBe(3);
@@ -93,7 +93,7 @@ describe('a work queue', () => {
     expect(bench.times('a').length).toBeGreaterThan(before + 1);
   });
 
-  test('comes again after what a pass asks for, or earlier when something else does', async () => {
+  test('requeues after the requested delay, or earlier if another request is due first', async () => {
     const bench = new Bench();
     bench.again = 1000;
     bench.queue.add('a');
@@ -112,7 +112,7 @@ describe('a work queue', () => {
     expect(bench.begun).toEqual([]);
   });
 
-  test('stops when what is worked on has ended, and takes nothing more', async () => {
+  test('stops after the work in progress, and accepts no more', async () => {
     const bench = new Bench(1);
     bench.queue.add('a');
     bench.queue.add('b');

@@ -5,7 +5,7 @@ import type { Observed } from '../observe/types.ts';
 import { ModelCluster } from '../plan/testing/model.ts';
 import { ZoneKeeper } from './zoneKeeper.ts';
 
-test("a cluster is told each host's zone once, also a late one, and after a refusal", async () => {
+test("a cluster is told each host's zone once, also a late one, and after a rejection", async () => {
   const zones = new Map([
     ['host-1', 'a'],
     ['host-2', 'b'],

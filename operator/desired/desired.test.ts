@@ -72,12 +72,12 @@ describe('the affinity of the pods', () => {
     { podAntiAffinity: { requiredDuringSchedulingIgnoredDuringExecution: 'rack' } },
     { podAntiAffinity: [rule] },
     { podAntiAffinity: 'rack' },
-  ])('is left as it was given, for the API server to refuse it: %j', (given) => {
+  ])('is passed on unchanged, for the API server to reject: %j', (given) => {
     expect(affinityOf(given)).toEqual(given);
   });
 });
 
-test('nodes that may share a host are not kept away from one by others that wanted it for themselves', () => {
+test('pods that may share a host do not match the anti-affinity of exclusive pods', () => {
   const { cluster } = new ModelCluster(3).observe();
   const templateOf = (allowSharedHosts: boolean): PodTemplate => {
     const placement = { ...cluster.spec.placement, allowSharedHosts };

@@ -35,7 +35,7 @@ test('a node that has yet to leave keeps its Service', () => {
   ]);
 });
 
-test('the network policy admits everybody from outside, and to a gateway those who are named', () => {
+test('the network policy opens external listeners to all, and a gateway to the listed peers', () => {
   const { others } = desired(clusterWith(OUTSIDE, GATEWAY), { defaults: DEFAULTS });
   const { ingress } = others.find(({ kind }) => kind === 'NetworkPolicy')?.['spec'] as {
     readonly ingress: readonly { readonly ports: readonly [{ port: number }]; from?: unknown }[];
@@ -45,7 +45,7 @@ test('the network policy admits everybody from outside, and to a gateway those w
   expect(isLimited).toContainEqual([GATEWAY.port, true]);
 });
 
-test('certificates have the names that clients are told', () => {
+test('certificates have the advertised names', () => {
   const named = { ...OUTSIDE, advertisedHostTemplate: 'node-{nodeId}.example.com' };
   expect(listenerNames(clusterWith(OUTSIDE))).toEqual([]);
   expect(listenerNames(clusterWith(named))).toEqual(['*.example.com']);

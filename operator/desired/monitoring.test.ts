@@ -28,7 +28,7 @@ function cluster(monitoring?: WalrusCluster['spec']['monitoring']): WalrusCluste
 }
 
 describe('objects for the Prometheus operator', () => {
-  test('are none unless asked for', () => {
+  test('are created only on request', () => {
     expect(monitoringObjects(cluster(), {})).toEqual([]);
     expect(monitoringObjects(cluster({ podMonitor: false, prometheusRule: false }), {})).toEqual(
       [],
@@ -98,7 +98,7 @@ describe('objects for the Prometheus operator', () => {
     }
   });
 
-  test('alerts lead to the runbook where it is, and nowhere when nobody has said', () => {
+  test('alerts link to the runbook only if its URL is set', () => {
     const withRule = cluster({ podMonitor: false, prometheusRule: true });
     const urls = (links: { runbookUrl?: string }): readonly unknown[] => {
       const [rule] = monitoringObjects(withRule, links);

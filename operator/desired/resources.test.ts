@@ -32,10 +32,13 @@ test.each([
       limits: { memory: '4Gi', 'example.com/fpga': 1 },
     },
   ],
-])('of %j are %j: what is left out has its default, and gives way', (resources, wanted) => {
-  expect(resourcesOf({ ...cluster, spec: { ...cluster.spec, resources } })).toEqual(wanted);
-});
+])(
+  'resources %j become %j: defaults fill the gaps, and yield to given values',
+  (resources, wanted) => {
+    expect(resourcesOf({ ...cluster, spec: { ...cluster.spec, resources } })).toEqual(wanted);
+  },
+);
 
-test('are the defaults where the spec says nothing', () => {
+test('resources have their defaults if the spec sets none', () => {
   expect(resourcesOf(cluster)).toEqual(ALL);
 });

@@ -16,7 +16,7 @@ test.each([
   expect(redactText(text)).toBe(redacted);
 });
 
-test('long words take no long time', () => {
+test('long words are redacted quickly', () => {
   const text = 'token-'.repeat(20_000);
   expect(redactText(text)).toBe(text);
 });

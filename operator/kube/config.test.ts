@@ -15,7 +15,7 @@ function found(cluster: Partial<Cluster> | null, loadFromDefault = () => undefin
 
 describe('loadUsable()', () => {
   test.each([[{}], [{ server: 'http://kube:8080', skipTLSVerify: true }]])(
-    'takes %j',
+    'accepts %j',
     (cluster) => {
       const config = found(cluster);
       expect(loadUsable(config)).toBe(config);
@@ -33,7 +33,7 @@ describe('loadUsable()', () => {
         throw new Error('ENOENT');
       }),
     ],
-  ])('refuses before anything runs: %s', (why, config) => {
+  ])('rejects before anything runs: %s', (why, config) => {
     expect(() => loadUsable(config)).toThrow(
       expect.objectContaining({
         code: 'INVALID_CONFIG',

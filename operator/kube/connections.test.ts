@@ -64,7 +64,7 @@ async function send(
 }
 
 describe('connections to the API server', () => {
-  test('are used again: one for requests in a row', async () => {
+  test('are reused for sequential requests', async () => {
     const connections = connectionsBy();
     for (let i = 0; i < 20; i++) {
       const method = i % 2 === 0 ? 'GET' : 'PATCH';
@@ -73,7 +73,7 @@ describe('connections to the API server', () => {
     expect([...served.values()]).toEqual([20]);
   });
 
-  test('are as many as there are requests at once', async () => {
+  test('are opened for each concurrent request', async () => {
     const connections = connectionsBy();
     for (let i = 0; i < 5; i++) {
       await Promise.all(['/a', '/b', '/c'].map((path) => send(connections, path)));
@@ -81,7 +81,7 @@ describe('connections to the API server', () => {
     expect(served.size).toBe(3);
   });
 
-  test('belong to one client certificate: a new one is shown on a new connection', async () => {
+  test('belong to one client certificate: a new one is presented on a new connection', async () => {
     const connections = connectionsBy();
     const certified = { key: KEY, cert: CERTIFICATE };
     expect(await send(connections, '/')).toBe('GET / by nobody');
@@ -90,7 +90,7 @@ describe('connections to the API server', () => {
     expect([...served.values()]).toEqual([1, 2]);
   });
 
-  test('are only made to a server that is known', async () => {
+  test('are made only to a trusted server', async () => {
     const connections = connectionsBy();
     await expect(send(connections, '/', { ca: [] })).rejects.toThrow(/certificate/);
     const name = { servername: 'another.example' };
@@ -109,7 +109,7 @@ describe('connections to the API server', () => {
     expect([...served.values()].sort()).toEqual([1, 1, 2]);
   });
 
-  test('that are closed when they are new are a failure', async () => {
+  test('that close when new fail the request', async () => {
     const connections = connectionsBy();
     await send(connections, '/a');
     onRequest = (socket) => {
@@ -120,7 +120,7 @@ describe('connections to the API server', () => {
     expect([...served.values()].sort()).toEqual([1, 2]);
   });
 
-  test.each(['http', 'socks5'])('are used again through a proxy (%s)', async (protocol) => {
+  test.each(['http', 'socks5'])('are reused through a proxy (%s)', async (protocol) => {
     const tunnels: Socket[] = [];
     const proxy = protocol === 'http' ? httpProxy(tunnels) : socksProxy(tunnels);
     const connections = connectionsBy(`${protocol}://127.0.0.1:${await listen(proxy)}`);

@@ -29,7 +29,7 @@ function infoFor(exec: object): unknown {
 }
 
 describe('pluginOf()', () => {
-  test('finds what a cloud has written, and tells it what kubectl does', () => {
+  test("finds a cloud provider's plugin, and passes it what kubectl would", () => {
     expect(found({ exec: AWS })).toMatchObject({
       command: 'aws',
       args: ['eks', 'get-token'],
@@ -73,7 +73,7 @@ describe('pluginOf()', () => {
     });
   });
 
-  test('knows the programs that gcloud named in its earlier files', () => {
+  test('supports the commands in legacy gcloud kubeconfigs', () => {
     const user = { authProvider: { name: 'gcp', config: GCLOUD } };
     const args = ['config config-helper --format=json'];
     expect(found(user)).toMatchObject({ command: GCLOUD['cmd-path'], args, isShell: true });

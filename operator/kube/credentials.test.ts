@@ -37,7 +37,7 @@ function credentialsOf(config: FakeConfig): Credentials {
 }
 
 describe('credentials', () => {
-  test('are those of the client library; a token from a file may end with its line', async () => {
+  test('come from the client library, and a token file may end with a newline', async () => {
     const config = new FakeConfig({}, (options) => {
       Object.assign(options.headers as object, { Authorization: 'Bearer secret\n' });
       return Promise.resolve();
@@ -48,7 +48,7 @@ describe('credentials', () => {
     expect(options).toEqual({ headers });
   });
 
-  test('that cannot be had for now fail the request, and are told until they can', async () => {
+  test('that are unavailable fail the request, and are reported until they are back', async () => {
     let failure: Error | null = new Error('ENOENT: no such file, open token');
     const config = new FakeConfig({}, () =>
       failure === null ? Promise.resolve() : Promise.reject(failure),
@@ -63,7 +63,7 @@ describe('credentials', () => {
     expect(credentials.problem).toBeNull();
   });
 
-  test('that never come keep no request for longer than it may take', async () => {
+  test('that never arrive do not hold a request beyond its timeout', async () => {
     const config = new FakeConfig({}, () => new Promise(() => undefined));
     const abort = new AbortController();
     const asked = credentialsOf(config).apply({ headers: {} }, abort.signal);

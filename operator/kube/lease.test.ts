@@ -66,7 +66,7 @@ beforeEach(() => {
 });
 
 describe('a leader election', () => {
-  test('of two who try at once one leads, renews, and the other waits', async () => {
+  test('of two concurrent candidates, one leads and renews, and the other waits', async () => {
     const all = [candidate('a'), candidate('b')];
     await runExclusively(60_000, all);
     const leading = all.filter(({ election }) => election.isLeading);
@@ -75,7 +75,7 @@ describe('a leader election', () => {
     expect(leading[0]?.endings).toBe(0);
   });
 
-  test('who cannot renew stops before anybody else may begin', async () => {
+  test('a leader that cannot renew stops before another may start', async () => {
     const a = candidate('a');
     await run(1000);
     const b = candidate('b');
@@ -90,7 +90,7 @@ describe('a leader election', () => {
     expect([a.election.isLeading, a.terms.length]).toEqual([false, 1]);
   });
 
-  test('who hung knows it by the time, before any timer has told it', async () => {
+  test('a leader that hung notices the expiry by the clock, before any timer fires', async () => {
     const a = candidate('a');
     await run(1000);
     const [term] = a.terms;
@@ -112,7 +112,7 @@ describe('a leader election', () => {
     expect(a.terms.map(({ signal }) => signal.aborted)).toEqual([true, false]);
   });
 
-  test('who finds another in the lease stops at once', async () => {
+  test('a leader that finds another holder in the lease stops at once', async () => {
     const a = candidate('a');
     await run(1000);
     const spec = { holderIdentity: 'z', leaseDurationSeconds: 15 };
@@ -121,7 +121,7 @@ describe('a leader election', () => {
     expect([a.election.isLeading, a.endings]).toEqual([false, 1]);
   });
 
-  test('gives the lease back when it stops, so that another begins at once', async () => {
+  test('a leader releases the lease when it stops, so that another starts at once', async () => {
     const a = candidate('a');
     await run(1000);
     const b = candidate('b');
@@ -134,7 +134,7 @@ describe('a leader election', () => {
     expect([b.election.isLeading, holder()]).toEqual([true, 'b']);
   });
 
-  test('a killed leader is followed once its lease has expired, not earlier', async () => {
+  test('a killed leader is replaced once its lease has expired, not earlier', async () => {
     const a = candidate('a');
     await run(1000);
     const b = candidate('b');
@@ -146,7 +146,7 @@ describe('a leader election', () => {
     expect(b.election.isLeading).toBe(true);
   });
 
-  test('continues trying while the API server does not answer', async () => {
+  test('continues trying while the API server does not respond', async () => {
     const a = candidate('a');
     a.client.isCut = true;
     await run(60_000);

@@ -86,7 +86,7 @@ function page(items: readonly Json[], resourceVersion: string, next?: string): J
 }
 
 describe('a list and watch', () => {
-  test('lists in pages, then follows; items of a list have their kind', async () => {
+  test('lists in pages, then watches; items of a list have their kind', async () => {
     const api = new FakeApi();
     api.lists.push(page([pod('a', '1')], '5', 'more'), page([pod('b', '2')], '5'));
     api.watches.push([
@@ -110,7 +110,7 @@ describe('a list and watch', () => {
     expect(watch.objects.get('ocean/a')).toMatchObject({ apiVersion: 'v1', kind: 'Pod' });
   });
 
-  test('continues after a broken watch where it was, with a back-off', async () => {
+  test('resumes a broken watch at its resource version, with backoff', async () => {
     const api = new FakeApi();
     api.lists.push(page([], '5'));
     api.watches.push(
@@ -126,7 +126,7 @@ describe('a list and watch', () => {
     expect([...watch.objects.keys()]).toEqual(['ocean/a', 'ocean/b']);
   });
 
-  test('an expired watch begins with a new list, and what went meanwhile is told', async () => {
+  test('relists after an expired watch, and reports deletions in between', async () => {
     const api = new FakeApi();
     api.lists.push(page([pod('a', '1'), pod('b', '2')], '5'), page([pod('b', '2')], '50'));
     const expired = { code: 410, reason: 'Expired', message: 'too old' };
@@ -140,7 +140,7 @@ describe('a list and watch', () => {
     expect(changes).toEqual(['a@1', 'b@2', 'a@1']);
   });
 
-  test('a silent watch is taken for dead, and what it may have missed is read again', async () => {
+  test('treats a silent watch as dead, and rereads what it may have missed', async () => {
     const api = new FakeApi();
     api.lists.push(page([], '5'), page([], '7'));
     const { clock } = start(api);
@@ -152,7 +152,7 @@ describe('a list and watch', () => {
     expect(api.asked).toEqual(['list', 'watch from 5', 'list', 'watch from 7']);
   });
 
-  test('what was read is not relied upon when nothing has been heard for five minutes', async () => {
+  test('treats its cache as stale after five minutes of silence', async () => {
     const api = new FakeApi();
     api.lists.push(page([pod('a', '1')], '5'), page([pod('a', '1')], '9'));
     const { watch, clock } = start(api);
@@ -168,7 +168,7 @@ describe('a list and watch', () => {
     expect([...watch.objects.keys()]).toEqual(['ocean/a']);
   });
 
-  test('keeps trying while the API server is down, less and less often', async () => {
+  test('retries with backoff while the API server is down', async () => {
     const api = new FakeApi();
     const down = new KubeError(0, 'NoAnswer', 'connection refused');
     api.lists.push(down, down, down, down, page([pod('a', '1')], '5'));

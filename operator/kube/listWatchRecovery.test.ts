@@ -55,7 +55,7 @@ function names(watch: ListWatch): readonly string[] {
 }
 
 describe('a list and watch', () => {
-  test('lists again when the server has forgotten where it was', async () => {
+  test('relists when its resource version has expired', async () => {
     put('a');
     const watch = watchOf();
     await run(1000);
@@ -69,7 +69,7 @@ describe('a list and watch', () => {
     expect(names(watch)).toEqual(['b']);
   });
 
-  test('bookmarks keep its place, so that others changing much costs no new list', async () => {
+  test('uses bookmarks, so that unrelated changes cause no relist', async () => {
     put('a');
     const watch = watchOf();
     await run(1000);
@@ -87,7 +87,7 @@ describe('a list and watch', () => {
     expect(verbs().filter((verb) => verb === 'watch').length).toBeGreaterThan(2);
   });
 
-  test('a connection that has died without a word is found out by its silence', async () => {
+  test('detects a dead connection by its silence', async () => {
     const watch = watchOf();
     await run(1000);
     client.deafen();
@@ -98,7 +98,7 @@ describe('a list and watch', () => {
     expect(names(watch)).toEqual(['a']);
   });
 
-  test('what is quiet is known to be as it was also where the server sends no bookmarks', async () => {
+  test('stays synced without changes, even if the server sends no bookmarks', async () => {
     put('a');
     const watch = watchOf({
       request: (request) => client.request(request),
@@ -114,7 +114,7 @@ describe('a list and watch', () => {
     expect(verbs().filter((verb) => verb === 'list').length).toBeLessThan(10);
   });
 
-  test('what loses its label goes, what gets it comes', async () => {
+  test('removes an object that loses its label, and adds one that gains it', async () => {
     put('a');
     const watch = watchOf();
     await run(1000);
@@ -125,7 +125,7 @@ describe('a list and watch', () => {
     expect(names(watch)).toEqual(['b']);
   });
 
-  test('watches that are ended at once are taken up less and less often', async () => {
+  test('backs off when watches end immediately', async () => {
     let watches = 0;
     const api: KubeApi = {
       request: (request) => client.request(request),

@@ -39,7 +39,7 @@ describe('a measured API server', () => {
     return lines;
   }
 
-  test('answers as the one behind it, and tells of each request', async () => {
+  test('passes responses through, and records each request', async () => {
     const { api, seen } = measured(null);
     expect(await api.request({ method: 'PUT', path: '/x' })).toEqual({});
     expect(await watchAll(api, new AbortController().signal)).toHaveLength(1);
@@ -52,14 +52,14 @@ describe('a measured API server', () => {
   test.each([
     [new KubeError(409, 'Conflict', 'another was faster'), '409'],
     [new KubeError(0, 'NoAnswer', 'nobody there'), 'none'],
-  ])('tells of %s', async (error, code) => {
+  ])('reports %s', async (error, code) => {
     const { api, seen } = measured(error);
     await expect(api.request({ method: 'GET', path: '/x' })).rejects.toBe(error);
     await expect(watchAll(api, new AbortController().signal)).rejects.toBe(error);
     expect(seen.map((request) => request.code)).toEqual([code, code]);
   });
 
-  test('does not count a watch that was ended from here', async () => {
+  test('does not count a watch that the client ended', async () => {
     const { api, seen } = measured(new KubeError(0, 'NoAnswer', 'aborted'));
     await expect(watchAll(api, AbortSignal.abort())).rejects.toThrow('aborted');
     expect(seen).toEqual([]);

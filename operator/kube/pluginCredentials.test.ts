@@ -70,12 +70,12 @@ async function pass(ms: number): Promise<void> {
 }
 
 describe('the credentials of a plugin', () => {
-  test('are made once for all who wait, and kept', async () => {
+  test('are fetched once for all waiting callers, and cached', async () => {
     expect(await Promise.all([asked(), asked(), asked(2000)])).toEqual(['waits', 'waits', '1']);
     expect([await asked(), runs]).toEqual(['1', 1]);
   });
 
-  test('are renewed before they end, while the old ones are used', async () => {
+  test('are renewed before they expire, while the old ones are used', async () => {
     await asked(1000);
     await pass(500_000);
     expect([await asked(), runs]).toEqual(['1', 2]);
@@ -83,7 +83,7 @@ describe('the credentials of a plugin', () => {
     expect([await asked(), runs]).toEqual(['2', 2]);
   });
 
-  test('that end while the plugin fails are told, and it is run again until it works', async () => {
+  test('that expire while the plugin fails are reported, and it is retried until it works', async () => {
     await asked(1000);
     failure = 'no login';
     await pass(500_000);
@@ -101,7 +101,7 @@ describe('the credentials of a plugin', () => {
     expect(log.at(-1)).toMatchObject({ message: 'the credential plugin works again' });
   });
 
-  test('of a plugin that is slow are told as such, and used when they come', async () => {
+  test('are reported as pending while the plugin is slow, and used when they arrive', async () => {
     durationMs = 20_000;
     expect(await asked(6000)).toBe('waits');
     const slow = 'The credential plugin aws of the kubeconfig has not responded for 5 s';
@@ -111,7 +111,7 @@ describe('the credentials of a plugin', () => {
     expect(credentials.problem).toBeNull();
   });
 
-  test('of a plugin that hangs: it is ended, and run again', async () => {
+  test('are requested again after a hung plugin is killed', async () => {
     durationMs = 1_000_000;
     const hangs = 'The credential plugin aws of the kubeconfig did not respond within 60 s';
     expect(await asked(61_000)).toBe(hangs);
@@ -119,7 +119,7 @@ describe('the credentials of a plugin', () => {
     expect([await asked(2000), runs]).toEqual(['2', 2]);
   });
 
-  test('that the API server refuses are re-created, unless they are new', async () => {
+  test('that the API server rejects are re-created, unless they are new', async () => {
     await asked(1000);
     const refuse = async (): Promise<void> => credentials.refused(await credentials.get());
     await refuse();
@@ -129,13 +129,13 @@ describe('the credentials of a plugin', () => {
     expect([await asked(2000), runs]).toEqual(['2', 2]);
   });
 
-  test('that have ended by this clock are left to the API server', async () => {
+  test('that have expired by the local clock are left for the API server to judge', async () => {
     lifeMs = -3_600_000;
     expect(await asked(1000)).toBe('1');
     expect([await asked(), runs]).toEqual(['1', 1]);
   });
 
-  test('are not waited for when nothing is asked any more', async () => {
+  test('are not awaited after stop()', async () => {
     durationMs = 1_000_000;
     const last = asked(100);
     credentials.stop();

@@ -14,7 +14,7 @@ beforeAll(() => {
 });
 afterAll(() => fs.rmSync(folder, { recursive: true }));
 
-test('a pod uses its service account, with the token that is there at the moment', async () => {
+test('a pod uses its service account, with the current token', async () => {
   const access = podAccess({ ...IN_POD, HOME: '/nowhere' }, folder);
   expect(access?.getCurrentCluster()?.server).toBe('https://[fd00::1]:443');
   for (const token of ['first', 'second']) {

@@ -49,11 +49,11 @@ describe('proxyFromEnvironment()', () => {
     ['https://example.com', '.example.com'],
     ['https://11.1.2.3', '10.0.0.0/8,10.0.0.0/99,/8,11.1.2.3/x'],
     ['https://kube.example.com', '0.0.0.0/0'],
-  ])('%s is not with NO_PROXY=%s', (server, noProxy) => {
+  ])('%s is proxied with NO_PROXY=%s', (server, noProxy) => {
     expect(isProxied(server, noProxy)).toBe(true);
   });
 
-  test('takes whatever NO_PROXY holds', () => {
+  test('accepts any value of NO_PROXY', () => {
     const part = fc.constantFrom('10.0.0.1', '/', ':', '[', ']', '::', '.', '*', 'a', '8', ',');
     const text = fc.array(part, { maxLength: 8 }).map((parts) => parts.join(''));
     const check = fc.property(text, (noProxy) => {

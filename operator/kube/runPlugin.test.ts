@@ -28,13 +28,13 @@ function plugin(script: string, given: Partial<CredentialPlugin> = {}): Credenti
 }
 
 describe('runPlugin()', () => {
-  test('gives what it prints, with its arguments and environment, and without an input', async () => {
+  test('returns the output, passing arguments and environment but no standard input', async () => {
     const script = 'echo "warning" >&2; cat; echo "$1 $2 $SEA"';
     const given = { args: ['a b', 'c'], env: { SEA: 'deep' } };
     expect(await runPlugin(plugin(script, given), NEVER)).toBe('a b c deep\n');
   });
 
-  test('gives arguments to a shell where the kubeconfig has them so', async () => {
+  test('passes arguments to a shell if the kubeconfig says so', async () => {
     const given = { args: ["'a b' c"], isShell: true };
     expect(await runPlugin(plugin('echo "$1"', given), NEVER)).toBe('a b\n');
   });
@@ -54,7 +54,7 @@ describe('runPlugin()', () => {
     );
   });
 
-  test('ends one that hangs, with all that it has started', async () => {
+  test('kills a hung plugin and its child processes', async () => {
     const note = path.join(folder, 'pids');
     const abort = new AbortController();
     const running = runPlugin(

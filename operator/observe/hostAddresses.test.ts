@@ -40,7 +40,7 @@ async function addressesOf(hosts: Hosts, external: object): Promise<readonly unk
   return [...found];
 }
 
-test('what is most likely to be reached from outside counts, and each host is asked once', async () => {
+test('prefers the address most likely to be reachable externally, and reads each host once', async () => {
   const hosts = new Hosts();
   expect(await addressesOf(hosts, {})).toEqual([
     ['a', '203.0.113.1'],
@@ -49,7 +49,7 @@ test('what is most likely to be reached from outside counts, and each host is as
   expect(hosts.asked).toEqual(['a', 'b', 'c']);
 });
 
-test('hosts are read only where they are needed, and as long as the operator may', async () => {
+test('hosts are read only where they are needed, and permitted', async () => {
   const hosts = new Hosts();
   expect(await addressesOf(hosts, { type: 'LoadBalancer' })).toEqual([]);
   expect(await addressesOf(hosts, { advertisedHostTemplate: 'a.example.com' })).toEqual([]);

@@ -173,14 +173,14 @@ function pods(count: number, revision = 'new'): readonly object[] {
 }
 
 describe('the observer', () => {
-  test('asks many nodes, not all at once', async () => {
+  test('queries many nodes with bounded concurrency', async () => {
     const nodes = new Nodes();
     const { admin } = await observe(nodes, pods(99));
     expect(admin.nodes.size).toBe(99);
     expect(nodes.mostAtOnce).toBe(32);
   });
 
-  test('nodes that hang hold up the pass for their time-out, and are unknown', async () => {
+  test('hung nodes delay the reconcile until their timeout, and count as unknown', async () => {
     const nodes = new Nodes();
     for (const ordinal of [2, 5, 77]) nodes.hung.add(`10.0.0.${ordinal}`);
     const { admin } = await observe(nodes, pods(99));
@@ -192,7 +192,7 @@ describe('the observer', () => {
   test.each([
     ['NoAnswer', 'silence', false],
     ['TlsFailed', 'expired', true],
-  ])('quotes why no node answers: %s', async (reason, quoted, isReached) => {
+  ])('quotes why no node responds: %s', async (reason, quoted, isReached) => {
     const nodes = new Nodes();
     nodes.failures.set('10.0.0.1', new AdminRefusal('NoAnswer', 'silence'));
     nodes.failures.set('10.0.0.2', new AdminRefusal(reason, quoted));
@@ -200,13 +200,13 @@ describe('the observer', () => {
     expect((await observe(nodes, pods(2))).admin).toMatchObject({ problem, isReached });
   });
 
-  test('asks only about pods that are outdated whether they can be restarted', async () => {
+  test('checks can-restart only for outdated pods', async () => {
     const nodes = new Nodes();
     await observe(nodes, [pod(1, 'new'), pod(2, 'old'), pod(3, 'new')]);
     expect(nodes.verdictsOf).toEqual([2]);
   });
 
-  test('does not take the answers of another cluster, whose pod has got the address', async () => {
+  test("ignores responses from another cluster's pod that has reused the address", async () => {
     const nodes = new Nodes();
     nodes.clusterId = 'd'.repeat(32);
     const { admin } = await observe(nodes, pods(3, 'old'));
@@ -214,7 +214,7 @@ describe('the observer', () => {
   });
 });
 
-describe('a child that is in no store', () => {
+describe('a child that is not cached', () => {
   const down: KubeApi = {
     ...NOTHING,
     request: () => Promise.reject(new KubeError(500, '', 'the conversion webhook failed')),
@@ -230,11 +230,11 @@ describe('a child that is in no store', () => {
     return observer.observe(CLUSTER, { others } as unknown as Desired);
   }
 
-  test('fails the pass when it cannot be read', async () => {
+  test('fails the reconcile when it cannot be read', async () => {
     await expect(observeOne('Service')).rejects.toThrow('the conversion webhook failed');
   });
 
-  test('but for what only helps people to look, which is then neither there nor missing', async () => {
+  test('is reported as unavailable instead if it is only for monitoring', async () => {
     const { unserved, children } = await observeOne('PodMonitor');
     expect([...unserved]).toEqual([['PodMonitor', 'the conversion webhook failed']]);
     expect(children.size).toBe(0);
@@ -270,19 +270,19 @@ describe('the admin client', () => {
     return (server.address() as AddressInfo).port;
   }
 
-  test('a node that takes the request and never answers is unknown after the time-out', async () => {
+  test('a node that accepts the request and never responds is unknown after the timeout', async () => {
     const port = await listen(() => undefined);
     const client = new HttpAdminClient({ port, askTimeoutMs: 50 });
     expect(await client.node('127.0.0.1')).toBeNull();
   });
 
-  test('so is one that begins an answer and does not end it', async () => {
+  test('a node that never completes its response is unknown after the timeout', async () => {
     const port = await listen((_request, response) => void response.write('{'));
     const client = new HttpAdminClient({ port, askTimeoutMs: 50 });
     expect(await client.cluster('127.0.0.1')).toBeNull();
   });
 
-  test('a failure of TLS is told as one', async () => {
+  test('a TLS failure is reported as such', async () => {
     const port = await listen(() => undefined);
     const accessOf = () => ({ tls: { ca: '', serverName: 'sea' }, token: '' });
     const failures: AdminRefusal[] = [];
@@ -295,7 +295,7 @@ describe('the admin client', () => {
     ]);
   });
 
-  test('a refusal to act has its reason', async () => {
+  test('a rejected action has its reason', async () => {
     const port = await listen((_request, response) => {
       response.statusCode = 409;
       response.end(JSON.stringify({ code: 'UNSAFE', reason: 'OtherDisk', message: 'no' }));

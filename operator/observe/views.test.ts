@@ -30,7 +30,7 @@ describe('a child', () => {
       { labels: { ...MADE_FOR_IT, 'walrus.io/cluster': 'lake' } },
       'Foreign',
     ],
-  ])('%s: whose is it?', (_, metadata, ownership) => {
+  ])('has the right owner: %s', (_, metadata, ownership) => {
     const object = { metadata: { name: 'sea', ...metadata } } as unknown as Stored;
     expect(childView('Service', object, CLUSTER).ownership).toBe(ownership);
   });
@@ -43,7 +43,7 @@ describe('a pod', () => {
     return { metadata: { name: 'sea-1' }, spec: {}, status } as unknown as Stored;
   }
 
-  test('what others have put into it says nothing of the node', () => {
+  test('injected containers do not affect the state of the node', () => {
     const crashing = { state: { waiting: { reason: 'CrashLoopBackOff' } }, restartCount: 7 };
     const containerStatuses = [
       { name: 'proxy', ...crashing },
@@ -53,7 +53,7 @@ describe('a pod', () => {
     expect(view).toMatchObject({ trouble: null, restarts: 2 });
   });
 
-  test('but the node does not start while an init container cannot', () => {
+  test('a failing init container keeps the node from starting', () => {
     const initContainerStatuses = [
       { name: 'init', state: { waiting: { reason: 'ImagePullBackOff' } } },
     ];
@@ -62,7 +62,7 @@ describe('a pod', () => {
     expect(view).toMatchObject({ trouble: 'ImagePullBackOff' });
   });
 
-  test('has no host while the scheduler says so, for whatever reason', () => {
+  test('is unscheduled while the scheduler says so, for any reason', () => {
     const condition = { type: 'PodScheduled', status: 'False', reason: 'SchedulingGated' };
     const held = pod({ phase: 'Pending', conditions: [condition] });
     const spec = { schedulingGates: [{ name: 'example.com/quota' }] };
@@ -75,7 +75,7 @@ describe('a pod', () => {
     expect(podView(placed, CLUSTER)).toMatchObject({ trouble: null, isUnscheduled: false });
   });
 
-  test('that its host has ended says why, and not how its container ended', () => {
+  test("that the kubelet has terminated reports that reason, not its container's exit", () => {
     const terminated = { name: 'node', state: { terminated: { reason: 'Error' } } };
     const status = { phase: 'Failed', reason: 'Evicted', containerStatuses: [terminated] };
     expect(podView(pod(status), CLUSTER)).toMatchObject({ trouble: 'Evicted' });

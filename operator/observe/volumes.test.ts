@@ -26,7 +26,7 @@ function serving(volume: Json | KubeError, hosts: readonly string[] = []) {
   };
 }
 
-describe('the volume of a pod that finds no host', () => {
+describe('the volume of an unschedulable pod', () => {
   test.each([
     ['its host is there', bound(HOSTNAME, 'h1'), { host: 'h1', state: 'Present' }],
     ['its host is gone', bound(HOSTNAME, 'h2'), { host: 'h2', state: 'HostGone' }],
@@ -49,12 +49,12 @@ describe('the volume of a pod that finds no host', () => {
   test.each([
     [404, 'Missing'],
     [403, 'Forbidden'],
-  ])('an answer of %i is no proof', async (status, state) => {
+  ])('status %i proves nothing', async (status, state) => {
     const api = serving(new KubeError(status, '', 'no'));
     expect(await volumeView(api, 'v1', undefined)).toEqual({ name: 'v1', host: null, state });
   });
 
-  test('without an answer, nothing is known', async () => {
+  test('without a response, nothing is known', async () => {
     const api = serving(new KubeError(0, '', 'no answer'));
     await expect(volumeView(api, 'v1', undefined)).rejects.toThrow('no answer');
   });

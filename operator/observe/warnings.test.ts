@@ -23,20 +23,23 @@ test.each<Case>([
   { what: 'a provisioner that fails', hasVolume: false, events: [HAS_NONE], told: 'has no volume' },
   { what: 'growing', hasVolume: true, events: [WAITS, HAS_NONE], told: undefined },
   { what: 'refused', hasVolume: true, events: [STAYS, WAITS], told: 'cannot grow' },
-])('Warnings tells of a claim what is still so: $what', async ({ hasVolume, events, told }) => {
-  const items = events.map((event) => ({ ...event, involvedObject: { name: CLAIM } }));
-  const api = { request: () => Promise.resolve({ items }) } as unknown as KubeApi;
-  const warnings = new Warnings(api, { monotonicMs: () => 0 } as Clock);
-  const volume = { requested: '2Gi', capacity: hasVolume ? '1Gi' : null };
-  const claim = { name: CLAIM, volumeName: hasVolume ? 'pv' : null, volume };
-  const found = await warnings.of(CLUSTER, {
-    nowMs: 0,
-    statefulSet: null,
-    pods: [{ ordinal: 1, isUnscheduled: !hasVolume } as PodView],
-    claims: [claim as ClaimView],
-  });
-  expect(found.get(`PersistentVolumeClaim/${CLAIM}`)).toBe(told);
-});
+])(
+  'Warnings reports only the warnings of a claim that still apply: $what',
+  async ({ hasVolume, events, told }) => {
+    const items = events.map((event) => ({ ...event, involvedObject: { name: CLAIM } }));
+    const api = { request: () => Promise.resolve({ items }) } as unknown as KubeApi;
+    const warnings = new Warnings(api, { monotonicMs: () => 0 } as Clock);
+    const volume = { requested: '2Gi', capacity: hasVolume ? '1Gi' : null };
+    const claim = { name: CLAIM, volumeName: hasVolume ? 'pv' : null, volume };
+    const found = await warnings.of(CLUSTER, {
+      nowMs: 0,
+      statefulSet: null,
+      pods: [{ ordinal: 1, isUnscheduled: !hasVolume } as PodView],
+      claims: [claim as ClaimView],
+    });
+    expect(found.get(`PersistentVolumeClaim/${CLAIM}`)).toBe(told);
+  },
+);
 
 test('Warnings prefers the cause of a failed mount to a later timeout', async () => {
   const items = ['path "/a" does not exist', 'Unable to attach or mount volumes: timed out'].map(

@@ -27,14 +27,14 @@ function stopped(said: Partial<PodView>): (cluster: ModelCluster) => void {
   };
 }
 
-test('a host that has not ended its deleted pod for long gets the way out', () => {
+test('a pod that is stuck terminating is reported with the remedy', () => {
   const before = 1_700_000_000_000 - HOUR_MS;
   expect(told(stopped({ goneByMs: before }))).toContain(`taint nodes h3 ${OUT_OF_SERVICE}`);
   const silent = { isHostSilent: true, readyChangedAtMs: before, goneByMs: null };
   expect(told(stopped(silent))).toContain(`taint nodes h3 ${OUT_OF_SERVICE}`);
 });
 
-test('a host whose node still answers is not called off', () => {
+test('a host whose node still responds is not reported as off', () => {
   const message = told((cluster) => {
     cluster.said.set(3, { isReady: false, isHostSilent: true, readyChangedAtMs: 0 });
   });
@@ -42,7 +42,7 @@ test('a host whose node still answers is not called off', () => {
   expect(message).not.toContain('taint');
 });
 
-test('what only events say is told: of a pod that is not made, and of one that does not start', () => {
+test('causes from events are reported, for a pod that is not created or does not start', () => {
   const quota = 'exceeded quota: compute';
   const missing = told((cluster) => {
     cluster.warnings.set('StatefulSet/sea', quota);
@@ -58,7 +58,7 @@ test('what only events say is told: of a pod that is not made, and of one that d
   expect(starting).toContain(`sea-3 does not start: ${mount}; see kubectl describe pod sea-3`);
 });
 
-test('the causes of several nodes are told, and one that they share only once', () => {
+test('the causes of several nodes are reported, and one that they share only once', () => {
   const message = told((cluster) => {
     const failed = { isReady: false, trouble: 'CrashLoopBackOff', restarts: 7 };
     const lastEnd = { exitCode: 1, reason: 'Error', words: '', isLost: false };
@@ -75,7 +75,7 @@ test('the causes of several nodes are told, and one that they share only once', 
   expect(message.match(/has failed/g)).toHaveLength(1);
 });
 
-test('a pod that is deleted is not called broken', () => {
+test('a pod that is deleted is not reported as broken', () => {
   const message = told(stopped({ trouble: 'Error', goneByMs: null }));
   expect(message).toContain('node 3. Deleted or evicted, and about to start again: sea-3');
 });

@@ -139,7 +139,7 @@ class Children {
   }
 }
 
-test('a change of the spec leaves the same behind as that spec from the beginning', async () => {
+test('changing the spec gives the same objects as creating the cluster with it', async () => {
   await fc.assert(
     fc.asyncProperty(specs, specs, async (one, other) => {
       const changed = new Children();

@@ -1,8 +1,8 @@
 import { describe, expect, test } from '@jest/globals';
 import { contains } from './containment.ts';
 
-describe('amounts that the API server writes in its own way', () => {
-  test('milli-units are what they were given as, without errors of rounding', () => {
+describe('quantities that the API server normalizes', () => {
+  test('milli-units compare without rounding errors', () => {
     const isRight = (milli: number): boolean => {
       const given = String(milli / 1000);
       return contains(`${milli}m`, given) && !contains(`${milli + 1}m`, given);

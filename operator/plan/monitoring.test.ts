@@ -29,7 +29,7 @@ function kindsOf({ writes }: Plan): readonly string[] {
 const BOTH = { podMonitor: true, prometheusRule: true };
 
 describe('monitoring', () => {
-  test('is made when asked for, and taken away when not any more', () => {
+  test('is created when enabled, and deleted when disabled', () => {
     const cluster = running();
     expect(conditionOf(cluster.pass(), 'Monitored')).toBe('False NotRequested');
     cluster.change({ monitoring: BOTH });
@@ -44,7 +44,7 @@ describe('monitoring', () => {
     expect(conditionOf(cluster.pass(), 'Monitored')).toBe('True Created');
   });
 
-  test('that the API server does not have is told and waits, and nothing else does', () => {
+  test('whose API is missing is reported, and blocks nothing else', () => {
     const cluster = running();
     cluster.unserved.set('PodMonitor', ABSENCE);
     cluster.change({ monitoring: { podMonitor: true, prometheusRule: false } });
@@ -63,7 +63,7 @@ describe('monitoring', () => {
     expect(kindsOf(cluster.pass())).toEqual(['Apply PodMonitor']);
   });
 
-  test('that is missing is told with the first status that says so', () => {
+  test('whose API is missing gets an event with the first status', () => {
     const cluster = new ModelCluster(3);
     cluster.unserved.set('PodMonitor', ABSENCE);
     cluster.change({ monitoring: { podMonitor: true, prometheusRule: false } });
@@ -72,7 +72,7 @@ describe('monitoring', () => {
     expect(first.events.map(({ reason }) => reason)).toEqual(['MonitoringApiMissing']);
   });
 
-  test('of somebody else under that name is left alone, and stops nothing', () => {
+  test('leaves a foreign object of the same name alone, and blocks nothing', () => {
     const cluster = running();
     cluster.change({ monitoring: BOTH });
     cluster.pass();
@@ -84,7 +84,7 @@ describe('monitoring', () => {
     expect(conditionOf(next, 'ConfigurationValid')).toBe('True Valid');
   });
 
-  test('comes after what a cluster needs', () => {
+  test('is applied after the essential objects', () => {
     const cluster = new ModelCluster(3);
     cluster.change({ monitoring: BOTH });
     cluster.pass(); // who the cluster is

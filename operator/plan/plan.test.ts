@@ -45,7 +45,7 @@ describe('a plan', () => {
     expect(annotations?.[BOOTSTRAP_DISK_ANNOTATION]).toMatch(/^disk-/);
   });
 
-  test('whatever happens: safe at every step, and done once it is quiet', () => {
+  test('is safe at every step under random faults, and converges once they end', () => {
     checkPlans({ numRuns: effort(100, 1000) });
   });
 
@@ -69,13 +69,13 @@ describe('a plan', () => {
   });
 
   test.each(['Rolling', 'Paused'] as const)(
-    'where a change is stopped, a container that starts again stays what it is (%s)',
+    'while a rollout is stopped, a restarted container keeps its revision (%s)',
     (strategy) => checkStartingAgain(strategy),
   );
 
-  test('a revision that hangs is given to nobody who only starts again', checkHanging);
+  test('a revision that hangs does not spread to pods that merely restart', checkHanging);
 
-  test('a revision that fails on one node still reaches what has been broken for long', () => {
+  test('a revision that fails on one node still reaches pods that have long been broken', () => {
     const cluster = new ModelCluster(3);
     settle(cluster);
     cluster.badImages.add('bad').add('worse');
@@ -92,7 +92,7 @@ describe('a plan', () => {
     expect(conditionOf(settle(cluster), 'Ready')).toBe('True AllNodesServe');
   });
 
-  test('a pod of the new revision whose host is drained does not count as one that does not run', () => {
+  test('a pod of the new revision whose host is drained does not count as failed', () => {
     const cluster = new ModelCluster(3);
     settle(cluster);
     cluster.change({ image: 'better' });
@@ -110,7 +110,7 @@ describe('a plan', () => {
     expect(cluster.violations).toEqual([]);
   });
 
-  test('a failure stays told while the pod that failed is being deleted', () => {
+  test('a failure stays reported while the pod that failed is being deleted', () => {
     const cluster = new ModelCluster(3);
     settle(cluster);
     cluster.badImages.add('bad');
@@ -149,7 +149,7 @@ describe('a plan', () => {
     expect(cluster.violations).toEqual([]);
   });
 
-  test('a change of the voters is no change of the pods', () => {
+  test('changing the voters does not change the pods', () => {
     const cluster = new ModelCluster(5);
     settle(cluster);
     const before = uids(cluster);
@@ -171,7 +171,7 @@ describe('a plan', () => {
     expect(cluster.nodes.voterCount).toBe(expected);
   });
 
-  test('the only voter of three is restarted without handing over: there is nobody to take it', () => {
+  test('the only voter of three nodes is restarted without a leadership transfer', () => {
     const cluster = new ModelCluster(3);
     cluster.change({ metadataVoters: 1 });
     settle(cluster);
@@ -180,9 +180,9 @@ describe('a plan', () => {
     expect(cluster.violations).toEqual([]);
   });
 
-  test('nobody is restarted whose host a node that never had one would take', checkHostWanted);
+  test('no pod is restarted if a never-scheduled pod could take its host', checkHostWanted);
 
-  test('a new revision that crashes is told once, whatever its container does between two crashes', () => {
+  test('a new revision that crashes is reported once, whatever its container does between two crashes', () => {
     const cluster = new ModelCluster(3);
     settle(cluster);
     cluster.badImages.add('bad');
@@ -199,7 +199,7 @@ describe('a plan', () => {
     expect(conditionOf(settle(cluster), 'Ready')).toBe('True AllNodesServe');
   });
 
-  test('a failure is told on while something else is under way, and while it is paused', () => {
+  test('a failure stays reported during another operation, and while paused', () => {
     const cluster = new ModelCluster(3);
     settle(cluster);
     cluster.badImages.add('bad');
@@ -223,7 +223,7 @@ describe('a plan', () => {
     expect(cluster.violations).toEqual([]);
   });
 
-  test('the only node, and so the last of a roll, fails like any other', () => {
+  test('a failure of the only node, the last of its rollout, is reported', () => {
     const cluster = new ModelCluster(1);
     settle(cluster);
     cluster.badImages.add('bad');
@@ -233,7 +233,7 @@ describe('a plan', () => {
     expect(conditionOf(settle(cluster), 'Ready')).toBe('True AllNodesServe');
   });
 
-  test('the last of a roll is late like any other', () => {
+  test('the catch-up timeout also applies to the last node of a rollout', () => {
     const cluster = new ModelCluster(3);
     settle(cluster);
     cluster.change({ image: 'better' });
@@ -252,7 +252,7 @@ describe('a plan', () => {
     expect(conditionOf(settle(cluster), 'Ready')).toBe('True AllNodesServe');
   });
 
-  test('a member without a host is waited for in a change, which it is not the fault of', () => {
+  test('a rollout waits for an unschedulable member, without blaming the revision', () => {
     const cluster = new ModelCluster(3);
     settle(cluster);
     cluster.hostless.add(2);
@@ -272,7 +272,7 @@ describe('a plan', () => {
     expect(cluster.violations).toEqual([]);
   });
 
-  test('a pod that never joined, and does not go, is not what a roll waits for', () => {
+  test('a rollout does not wait for a terminating pod that never joined', () => {
     const cluster = new ModelCluster(3);
     settle(cluster);
     cluster.nodes.isClosed = true;
@@ -286,7 +286,7 @@ describe('a plan', () => {
     expect(cluster.violations).toEqual([]);
   });
 
-  test('a node is late when the time is over in which it was waited for, not when it lags once after long', () => {
+  test('the catch-up timeout counts from when the wait began, not from the restart', () => {
     const cluster = new ModelCluster(3);
     settle(cluster);
     cluster.change({ image: 'better' });
@@ -304,7 +304,7 @@ describe('a plan', () => {
     expect(conditionOf(settle(cluster), 'Ready')).toBe('True AllNodesServe');
   });
 
-  test('a cluster of which no node answers is not one that grows', () => {
+  test('a cluster without any responding node is not reported as scaling out', () => {
     const cluster = new ModelCluster(3);
     settle(cluster);
     cluster.isCutOff = true;
@@ -315,7 +315,7 @@ describe('a plan', () => {
     expect(conditionOf(last, 'Progressing')).toBe('True Recovering');
   });
 
-  test('while it begins, that and who joins is all that is told: neither growth nor nodes that are down', () => {
+  test('a bootstrap reports only itself and joins, not scaling or nodes that are down', () => {
     const cluster = new ModelCluster(1);
     pass(cluster, 1);
     cluster.change({ replicas: 3 });
@@ -332,7 +332,7 @@ describe('a plan', () => {
     expect(new Set(told)).toEqual(new Set(['-', 'Bootstrap', 'Bootstrapping', 'NodeJoined']));
   });
 
-  test('a member that is lost while a new one waits for a host is told', () => {
+  test('a lost member is reported while a new one waits for a host', () => {
     const cluster = new ModelCluster(3);
     settle(cluster);
     cluster.hostless.add(4);
@@ -348,7 +348,7 @@ describe('a plan', () => {
     expect(transitions(before, status).map(({ reason }) => reason)).toEqual(['NodesDown']);
   });
 
-  test('who is down and finds no host stays down, though nodes that answer from memory take it for alive', () => {
+  test('an unschedulable node stays down, even if stale statuses show it as alive', () => {
     const cluster = new ModelCluster(3);
     settle(cluster);
     cluster.hostless.add(2);
@@ -360,7 +360,7 @@ describe('a plan', () => {
     expect(conditionOf(settle(cluster), 'Degraded')).toBe('False AsWanted');
   });
 
-  test('paused: a change that is not made is not Ready, of whatever object', () => {
+  test('paused: a pending change to any object keeps the cluster from being Ready', () => {
     const cluster = new ModelCluster(3);
     settle(cluster);
     cluster.change({ paused: true, monitoring: { podMonitor: true, prometheusRule: false } });
@@ -381,7 +381,7 @@ describe('a plan', () => {
     expect(cluster.violations).toEqual([]);
   });
 
-  test('Ready is not said of a change that has only been written, and a second one does not end the roll', () => {
+  test('a change that is only written is not Ready, and a second one does not end the rollout', () => {
     const cluster = new ModelCluster(3);
     settle(cluster);
     cluster.change({ image: 'better' });
@@ -398,18 +398,21 @@ describe('a plan', () => {
     expect(cluster.violations).toEqual([]);
   });
 
-  test('no node is restarted while the nodes refuse it, and the roll continues once they do not', () => {
+  test('no node is restarted while the nodes refuse it, and the rollout continues once they do not', () => {
     expect(conditionOf(checkRefused(), 'UpgradeBlocked')).toBe('True RestartRefused');
   });
 
-  test('fewer nodes: who never had a host is taken back, all others leave first', checkFewer);
+  test(
+    'scale-in removes never-scheduled pods directly, and decommissions all others first',
+    checkFewer,
+  );
 
   test(
-    'nodes that serve are not restarted for want of readiness, however many are cut off',
+    'nodes that serve are not restarted for being unready, however many are cut off',
     checkCutOff,
   );
 
-  test('what serves without getting ready is restarted first, when the nodes allow it', () => {
+  test('a node that serves but is unready is restarted first, when the nodes allow it', () => {
     const cluster = new ModelCluster(3);
     cluster.sickImages.add('sick');
     settle(cluster);
@@ -425,7 +428,7 @@ describe('a plan', () => {
     expect(cluster.violations).toEqual([]);
   });
 
-  test('nobody is added before all that are there have caught up', () => {
+  test('no node is added until all existing ones have caught up', () => {
     const cluster = new ModelCluster(3);
     settle(cluster);
     cluster.losePod(2);
@@ -440,7 +443,7 @@ describe('a plan', () => {
     expect(cluster.violations).toEqual([]);
   });
 
-  test('a cluster that is made again on its volumes is found, and not begun', () => {
+  test('a cluster recreated on its volumes is adopted, not bootstrapped', () => {
     const cluster = new ModelCluster(3);
     settle(cluster);
     const id = cluster.observe().cluster.metadata.annotations?.[CLUSTER_ID_ANNOTATION];
@@ -469,14 +472,11 @@ describe('a plan', () => {
     expect(cluster.violations).toEqual([]);
   });
 
-  test(
-    'made again on its claims: who never began begins, who did never does again',
-    checkMadeAgain,
-  );
+  test('a cluster recreated on its claims bootstraps only if it never has', checkMadeAgain);
 
-  test('where a cluster began is written down again when it has been lost', checkForgotten);
+  test('a lost record of the bootstrap disk is written again', checkForgotten);
 
-  test('a cluster whose volumes are all new is not begun again, and says so', () => {
+  test('a cluster whose volumes are all new is not bootstrapped again, and says so', () => {
     const cluster = new ModelCluster(3);
     settle(cluster);
     cluster.wipe();
@@ -486,7 +486,7 @@ describe('a plan', () => {
     expect(cluster.violations).toEqual([]);
   });
 
-  test('the disk on which a cluster began is lost before anybody joined: it never begins again', () => {
+  test('no second bootstrap happens if the bootstrap disk is lost before any node joins', () => {
     const cluster = new ModelCluster(1);
     settle(cluster);
     cluster.loseDisk(1);
@@ -499,7 +499,7 @@ describe('a plan', () => {
     expect(cluster.violations).toEqual([]);
   });
 
-  test('a deletion is told, and nothing is done', () => {
+  test('a deletion is reported, and nothing is done', () => {
     const cluster = new ModelCluster(3);
     settle(cluster);
     cluster.delete();
@@ -511,7 +511,7 @@ describe('a plan', () => {
     expect(conditionOf(last, 'Ready')).toBe('False Deleting');
   });
 
-  test('while something is refused it is said that the next restart waits for it, as long as the status takes', () => {
+  test('a rejection blocks the next restart, and its message is truncated to fit the status', () => {
     const cluster = new ModelCluster(3);
     settle(cluster);
     cluster.change({ image: 'better' });
@@ -539,7 +539,7 @@ describe('a plan', () => {
     expect(Math.max(...lengths)).toBe(1024);
   });
 
-  test('paused: looks, and does nothing', () => {
+  test('paused: observes, and changes nothing', () => {
     const cluster = new ModelCluster(3);
     settle(cluster);
     cluster.change({ paused: true, image: 'better', replicas: 5 });
@@ -548,7 +548,7 @@ describe('a plan', () => {
     expect(conditionOf(last, 'Paused')).toBe('True SpecPaused');
   });
 
-  test('a paused upgrade changes the template and restarts nobody', () => {
+  test('a paused upgrade changes the template and restarts no pod', () => {
     const cluster = new ModelCluster(3);
     settle(cluster);
     cluster.change({ image: 'better', upgrade: { strategy: 'Paused', catchUpTimeout: '10m' } });

@@ -26,10 +26,10 @@ function step(risky: RiskyAction): Step {
   return { risky, operation, isLast: true };
 }
 
-describe('an action that was refused in the pass before', () => {
+describe('an action that was rejected in the previous reconcile', () => {
   const refused = { action: RESTART, reason: 'DisruptionBudget', message: 'no' };
 
-  test('is tried again, and the roll waits for what refused it', () => {
+  test('is retried, and the rollout reports what blocks it', () => {
     expect(withRefusal(step(RESTART), refused)).toMatchObject({
       risky: RESTART,
       operation: { blockedBy: 'DisruptionBudget: no' },
@@ -46,12 +46,12 @@ describe('an action that was refused in the pass before', () => {
     expect(told.findings).toBeUndefined();
   });
 
-  test('says nothing of another action', () => {
+  test('does not affect another action', () => {
     const other = step({ ...RESTART, uid: 'another' });
     expect(withRefusal(other, refused)).toBe(other);
   });
 
-  test('fits into a status, however long the answer is', () => {
+  test('fits into a status, however long the response is', () => {
     const told = withRefusal(step(RESTART), { ...refused, message: 'n'.repeat(9999) });
     const texts = [told.operation?.blockedBy, told.findings?.[0]?.message];
     for (const text of texts) expect(text?.length).toBeLessThanOrEqual(1000);

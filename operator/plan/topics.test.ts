@@ -132,7 +132,7 @@ test.each([
   expect(judge(topic(spec), FOUND).join(' ')).toBe(judgement);
 });
 
-test('of several objects for a topic, the one that has it is followed, then the oldest', () => {
+test('of several objects for a topic, the current owner wins, then the oldest', () => {
   const old = topic({}, undefined, { name: 'a', creationTimestamp: '2025-01-01T00:00:00Z' });
   const young = topic({ topicName: 'a' }, undefined, { name: 'b' });
   const other = topic({}, undefined, { name: 'c' });
@@ -175,7 +175,7 @@ describe('topicStatusOf()', () => {
     expect(refused.appliedSettings).toEqual([]);
   });
 
-  test('keeps what was known while no node answers, and since when the condition holds', () => {
+  test('keeps what was known while no node responds, and since when the condition holds', () => {
     const since = '2026-01-01T12:00:00.000Z';
     const before = { ...condition('Unknown', 'ClusterUnreachable'), lastTransitionTime: since };
     const object = topic({}, { ...known, conditions: [before] as never });
@@ -187,7 +187,7 @@ describe('topicStatusOf()', () => {
     });
   });
 
-  test('of an object that is not followed says nothing of the topic', () => {
+  test('reports nothing about the topic for an object that does not own it', () => {
     const object = topic({}, known);
     const holder = topic({}, undefined, { name: 'first' });
     const none = { found: null, nowMs: NOW_MS };

@@ -35,7 +35,7 @@ function reasons(last: Status | undefined, next: Status): readonly string[] {
 }
 
 describe('transitions()', () => {
-  test('tells of nodes that join, and not of those that can be asked again', () => {
+  test('reports nodes that join, but not those that become reachable again', () => {
     expect(reasons(members(1), members(1, 2, 3))).toEqual([
       'Normal NodeJoined',
       'Normal NodeJoined',
@@ -44,7 +44,7 @@ describe('transitions()', () => {
     expect(reasons(members(1, 2, 3), members(1, 2, 3))).toEqual([]);
   });
 
-  test('tells of those that waited to join when the members could not be asked, but not of the first', () => {
+  test('reports joins of nodes that were waiting, except the first node', () => {
     const { nodes, ...rest } = members();
     const waiting = { ...rest, nodes: nodes.map((node) => ({ ...node, phase: 'Joining' })) };
     expect(transitions(waiting, members(1, 2, 3)).map(({ message }) => message)).toEqual([
@@ -53,14 +53,14 @@ describe('transitions()', () => {
     ]);
   });
 
-  test('tells when a roll begins and ends, once each', () => {
+  test('reports the start and end of a rollout, once each', () => {
     expect(reasons(CALM, busy('Roll'))).toEqual(['Normal RollStarted']);
     expect(reasons(busy('Roll'), busy('Roll', 'another'))).toEqual([]);
     expect(reasons(busy('Roll'), READY)).toEqual(['Normal RollFinished']);
     expect(reasons(busy('Roll'), condition('Ready', 'False', 'Paused'))).toEqual([]);
   });
 
-  test('tells of nodes that are down and are back, but for the one that a roll restarts', () => {
+  test('reports nodes that go down and return, except the one that a rollout restarts', () => {
     const down = condition('Degraded', 'True', 'NodesDown');
     const whole = condition('Degraded', 'False', 'AsWanted');
     expect(reasons(whole, down)).toEqual(['Warning NodesDown']);
@@ -75,7 +75,7 @@ describe('transitions()', () => {
     expect(reasons(rolling, done)).toEqual(['Normal RollFinished']);
   });
 
-  test('tells that the lost are back only of those that it had told of, and when none of them is down', () => {
+  test('reports recovery only for nodes that it reported lost, once none is down', () => {
     const down = condition('Degraded', 'True', 'NodesDown');
     const behind = condition('Degraded', 'True', 'UnderReplicated');
     const whole = condition('Degraded', 'False', 'AsWanted');
@@ -95,7 +95,7 @@ describe('transitions()', () => {
     ]);
   });
 
-  test('tells what is refused, once for each reason', () => {
+  test('reports each reason for a rejection once', () => {
     expect(reasons(CALM, blocked('RestartRefused'))).toEqual(['Warning RestartRefused']);
     expect(reasons(blocked('RestartRefused'), blocked('RestartRefused'))).toEqual([]);
     expect(reasons(blocked('RestartRefused'), blocked('NewRevisionFails'))).toEqual([
@@ -105,7 +105,7 @@ describe('transitions()', () => {
     expect(reasons(undefined, refused)).toEqual(['Warning ScaleInRefused']);
   });
 
-  test('a roll that is paused has not begun', () => {
+  test('a paused rollout is not reported as started', () => {
     const { conditions } = blocked('StrategyPaused');
     expect(reasons(CALM, { ...busy('Roll'), conditions })).toEqual(['Warning StrategyPaused']);
   });

@@ -39,7 +39,7 @@ interface Schema {
   readonly properties?: Record<string, Schema>;
 }
 
-describe('without the definition of WalrusCluster', () => {
+describe('without the WalrusCluster CRD', () => {
   test('an operator says what is missing, waits, and continues when it is there', async () => {
     const world = new World();
     const watch = world.server.onRequest;
@@ -73,11 +73,11 @@ describe('without the definition of WalrusCluster', () => {
   });
 });
 
-describe('with an old definition of WalrusCluster', () => {
+describe('with an outdated WalrusCluster CRD', () => {
   const lacks =
     'The CustomResourceDefinition walrusclusters.walrus.io is older than this operator, and lacks';
 
-  test('that has no place for what an operator writes down, it waits for the new one', async () => {
+  test('that lacks fields that the operator writes, it waits for the new one', async () => {
     const world = new World();
     world.server.definition = published('spec.upgrade', 'status.operation.blockedBy');
     const { operator } = world.startOperator('first');

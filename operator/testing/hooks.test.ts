@@ -28,7 +28,7 @@ function withProxy(object: Stored): Stored {
   return { ...object, spec: { ...spec, template: changed } };
 }
 
-test('a hook that changes what is applied holds no change up, and causes no writes', async () => {
+test('a mutating webhook blocks no change, and causes no extra writes', async () => {
   const world = new World();
   world.server.onAdmission = withProxy;
   world.startOperator('a');
@@ -45,7 +45,7 @@ test('a hook that changes what is applied holds no change up, and causes no writ
   expect(world.breaches).toEqual([]);
 });
 
-test('what is refused each time in other words is tried no more often for that', async () => {
+test('a rejection whose message varies is not retried more often', async () => {
   const world = new World();
   const watch = world.server.onRequest;
   let port = 40_000;

@@ -15,7 +15,7 @@ function available(world: World): object | undefined {
   return conditions.find(({ type }) => type === 'Available');
 }
 
-test('what no object tells is in the status soon, and is looked for without a request to the API server', async () => {
+test('node state reaches the status promptly, without polling the API server', async () => {
   const world = new World();
   world.startOperator('a');
   world.apply(NAME, { replicas: 3 });
@@ -36,7 +36,7 @@ test('what no object tells is in the status soon, and is looked for without a re
   expect(world.breaches).toEqual([]);
 });
 
-test('clusters that a new leader looked at together do not come together for ever, and none later than it should', async () => {
+test('the resyncs of clusters spread out after a leader change, and none is late', async () => {
   const names = ['sea', 'lake', 'pond', 'bay'];
   const world = new World();
   const first = world.startOperator('a');
@@ -59,7 +59,7 @@ test('clusters that a new leader looked at together do not come together for eve
   expect(world.breaches).toEqual([]);
 });
 
-test('the command and the chart have the same in mind', () => {
+test('the command and the chart have the same default resync interval', () => {
   const manifest = fs.readFileSync('helm/walrus-operator.yaml', 'utf8');
   expect(manifest).toContain(`--resync=${RESYNC_S}\n`);
   const commands = fs.readFileSync('docs/cli.md', 'utf8');

@@ -96,7 +96,7 @@ test(
 );
 
 test(
-  'a wrong name or namespace is answered with those that there are',
+  'a wrong name or namespace gets a list of the existing ones',
   async () => {
     expect(await kube('status', 'lake')).toContain('There are: sea\n');
     expect(await kube('status', '-n', 'pond')).toContain('There are: sea -n ocean\n');

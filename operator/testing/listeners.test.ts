@@ -62,7 +62,7 @@ class OpenWorld extends World {
 }
 
 test(
-  'node ports: each node gets its own, and a new host is told without a restart',
+  'node ports: each node gets its own, and a new host is advertised without a restart',
   async () => {
     const world = await OpenWorld.with([{ name: 'outside', type: 'NodePort', port: 9094 }]);
     const addressOf = (node: number): string =>

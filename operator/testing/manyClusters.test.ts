@@ -23,7 +23,7 @@ const WATCH_REQUESTS_MAX = 2 * WATCHES * 2;
 
 describe('two operators with many clusters', () => {
   test(
-    'bring all of them up with few writes, and then ask for the lease only',
+    'bring all of them up with few writes, and then request only the lease',
     async () => {
       const world = new World();
       world.startOperator('a');

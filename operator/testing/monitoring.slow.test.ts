@@ -79,7 +79,7 @@ describe('an operator', () => {
   });
 
   test.each([403, 404])(
-    'takes a %d of an API server that starts for no missing API',
+    'does not mistake a %d from a starting API server for a missing API',
     async (status) => {
       let isStarting = false;
       const world = worldWith(() => (isStarting ? new KubeError(status, 'No', 'not yet') : null));
@@ -104,7 +104,7 @@ describe('an operator', () => {
   test.each([
     ['they may not be seen', 403, 'False ApiMissing', (): boolean => true],
     ['they are refused', 422, 'False Refused', ({ verb }: Asked): boolean => verb === 'patch'],
-  ])('begins and rolls a cluster where %s', async (_, status, condition, isRefused) => {
+  ])('bootstraps and rolls a cluster where %s', async (_, status, condition, isRefused) => {
     const world = worldWith((asked) =>
       isRefused(asked) ? new KubeError(status, 'Refused', 'a hook says no') : null,
     );
@@ -125,7 +125,7 @@ describe('an operator', () => {
   });
 
   test.each([500, 0])(
-    'leads, and begins and rolls clusters, where these kinds cannot be read for long (%d)',
+    'leads, and bootstraps and rolls clusters, where these kinds cannot be read for long (%d)',
     async (status) => {
       let isBroken = true;
       const world = worldWith(() =>
@@ -153,7 +153,7 @@ describe('an operator', () => {
     },
   );
 
-  test('says that what is there is of an earlier spec, when a change of it is refused', async () => {
+  test('reports a rejected update of the monitoring objects, and stays Ready', async () => {
     let isRefused = false;
     const world = worldWith(({ verb }) =>
       isRefused && verb === 'patch' ? new KubeError(422, 'Refused', 'a hook says no') : null,

@@ -37,7 +37,7 @@ const SIDE_BY_SIDE_SEEDS = effort(1, 10);
 const HUNTED_EVERY = 10;
 
 describe('operators', () => {
-  test('begin a cluster, roll it, let it grow, and then write nothing but the lease', async () => {
+  test('bootstrap, roll and scale out a cluster, and then write only the lease', async () => {
     const { writes, told } = await undisturbed();
     expect(writes).toBeGreaterThan(40);
     expect(told).toEqual([
@@ -58,7 +58,7 @@ describe('operators', () => {
   });
 
   test(
-    'killed after any of their writes, the other one goes on',
+    'take over when the leader is killed after any of its writes',
     async () => {
       const { writes } = await undisturbed();
       for (let index = 1; index <= writes; index += KILLS_EVERY) await killedAfterWrite(index);
@@ -67,19 +67,19 @@ describe('operators', () => {
   );
 
   test(
-    'that hang, are cut off, are deaf and die: the cluster is safe, and in the end as its spec says',
+    'keep the cluster safe and converge through hangs, partitions, lost watches and crashes',
     async () => {
       for (const seed of testSeeds(TROUBLED_SEEDS)) await troubled(seed);
     },
     STORIES_MS_MAX,
   );
 
-  test('one that hung while another came to lead does nothing more', hung, STORIES_MS_MAX);
+  test('do nothing more after hanging while another became the leader', hung, STORIES_MS_MAX);
 
-  test('restart nobody who has joined meanwhile', joinedMeanwhile, STORIES_MS_MAX);
+  test('restart no node that has joined meanwhile', joinedMeanwhile, STORIES_MS_MAX);
 
   test(
-    'restart nobody while a host is drained, nor is one drained while they restart somebody',
+    'never overlap a restart with a host drain',
     async () => {
       for (const seed of testSeeds(DRAINED_SEEDS)) await drained(seed);
     },
@@ -87,7 +87,7 @@ describe('operators', () => {
   );
 
   test(
-    'of two installations: one looks after the cluster, the other one only when it is handed over',
+    'of two installations manage a cluster one at a time, with an explicit handover',
     async () => {
       for (const seed of testSeeds(SIDE_BY_SIDE_SEEDS)) await sideBySide(seed);
     },
@@ -100,13 +100,13 @@ describe('operators', () => {
   ])('%s', (_, isLate) => takenBack(isLate), STORIES_MS_MAX);
 
   test(
-    'make a StatefulSet that was deleted around its pods again, without losing one',
+    'recreate a StatefulSet whose pods were orphaned, without losing one',
     orphaned,
     STORIES_MS_MAX,
   );
 
   test(
-    'restart nobody whom the nodes have come to refuse meanwhile',
+    'restart no node whose restart has become unsafe meanwhile',
     async () => {
       for (const seed of testSeeds(CHANGED_MINDS_SEEDS)) await changedMinds(seed);
     },
@@ -157,7 +157,7 @@ describe('planted bugs of the operator', () => {
     HUNTS_MS_MAX,
   );
 
-  test('apply to the source as it is, each with a name of its own', () => {
+  test('match the source, and have unique names', () => {
     for (const { changes } of OPERATOR_BUGS) expect(() => checkChanges(changes)).not.toThrow();
     expect(new Set(OPERATOR_BUGS.map(({ name }) => name)).size).toBe(OPERATOR_BUGS.length);
   });

@@ -112,7 +112,7 @@ function leave(world: World, kind: string): void {
 
 describe('the roles of the chart', () => {
   test(
-    'grant each thing that the operator asks for, and nothing else',
+    'grant exactly the permissions that the operator uses',
     async () => {
       const needed = [...(await asked()), BY_ADMISSION];
       expect([...granted()].sort()).toEqual(needed.sort());

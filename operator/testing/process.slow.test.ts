@@ -116,7 +116,7 @@ async function isReady(port: string, wanted: RegExp): Promise<void> {
 }
 
 test(
-  'it outlives a login that fails and a definition that is missing, and says what it waits for',
+  'the operator survives a failed login and a missing CRD, and says what it waits for',
   async () => {
     const port = await start();
     await isReady(port, /^503 .*cloud-login of the kubeconfig failed: .*No such file/);

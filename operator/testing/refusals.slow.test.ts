@@ -40,7 +40,7 @@ function podUids(world: World): readonly string[] {
 }
 
 test.each([400, 403, 422, 500])(
-  'a change that is refused with %i is told, and is done once it is taken',
+  'a change that is rejected with %i is reported, and applied once accepted',
   async (status) => {
     const hook: Hook = { resource: null };
     const world = worldWith(hook, status);
@@ -68,7 +68,7 @@ test.each([400, 403, 422, 500])(
   },
 );
 
-test('while the StatefulSet is refused, no other child changes, and one that is gone comes back', async () => {
+test('while the StatefulSet is rejected, no other child changes, and one that is gone comes back', async () => {
   const hook: Hook = { resource: null };
   const world = worldWith(hook, 422);
   const find = (kind: string, name = NAME) => world.server.find(kind, NAMESPACE, name);
@@ -89,7 +89,7 @@ test('while the StatefulSet is refused, no other child changes, and one that is 
   expect(world.breaches).toEqual([]);
 });
 
-test('an affinity that is none is told in the words of the API server, and done once it is one', async () => {
+test("an invalid affinity is reported with the API server's message, and applied once fixed", async () => {
   const world = new World();
   const watch = world.server.onRequest;
   const required = 'requiredDuringSchedulingIgnoredDuringExecution';
@@ -115,7 +115,7 @@ test('an affinity that is none is told in the words of the API server, and done 
   expect(world.breaches).toEqual([]);
 });
 
-test('a cluster that cannot begin for what is refused says so, and begins once it is taken', async () => {
+test('a rejection that blocks the bootstrap is reported, and the cluster starts once it ends', async () => {
   const hook: Hook = { resource: 'statefulsets' };
   const world = worldWith(hook, 422);
   world.apply(NAME, {});
@@ -129,7 +129,7 @@ test('a cluster that cannot begin for what is refused says so, and begins once i
   expect(condition(world, 'Ready')).toBe('True AllNodesServe ');
 });
 
-test('a Service that is refused keeps no other child from being made, and pods from being restarted', async () => {
+test('a rejected Service blocks pod restarts, but not the creation of other children', async () => {
   const hook: Hook = { resource: 'services' };
   const world = worldWith(hook, 403);
   world.apply(NAME, {});
@@ -171,7 +171,7 @@ function warnings(world: World): readonly unknown[] {
 }
 
 test.each([403, 500])(
-  'a restart that is refused with %i is told, counted only once it is done, and fails no pass',
+  'a restart that is rejected with %i is reported, counted only once it is done, and fails no reconcile',
   async (status) => {
     const why = 'This pod has more than one PodDisruptionBudget';
     const answer: { error: KubeError | null } = { error: null };
@@ -198,7 +198,7 @@ test.each([403, 500])(
   },
 );
 
-test('an API server that has too much to do for an eviction is waited for, without a warning', async () => {
+test('an eviction waits for an overloaded API server, without a warning', async () => {
   const answer: { error: KubeError | null } = { error: null };
   const world = await worldWhoseEvictionsAre(answer);
   answer.error = new KubeError(429, '', 'Too many requests');
@@ -211,7 +211,7 @@ test('an API server that has too much to do for an eviction is waited for, witho
   expect(world.breaches).toEqual([]);
 });
 
-test('a note on a claim that is refused holds up nothing of a cluster that has begun', async () => {
+test('a rejected claim annotation does not block a running cluster', async () => {
   const hook: Hook = { resource: null };
   const world = worldWith(hook, 403);
   world.apply(NAME, {});
@@ -230,7 +230,7 @@ test('a note on a claim that is refused holds up nothing of a cluster that has b
   expect(world.breaches).toEqual([]);
 });
 
-test('a note on a claim that is refused is waited for before a cluster begins', async () => {
+test('a rejected claim annotation blocks the bootstrap', async () => {
   const hook: Hook = { resource: 'persistentvolumeclaims' };
   const world = worldWith(hook, 403);
   world.apply(NAME, {});
@@ -244,7 +244,7 @@ test('a note on a claim that is refused is waited for before a cluster begins', 
   expect(world.breaches).toEqual([]);
 });
 
-test('nodes that do not know how to change their voters are told of, and asked again with the resync', async () => {
+test('nodes that cannot change their voters are reported, and retried at the resync', async () => {
   const world = new World();
   const { admin } = world.startOperator('first');
   world.apply(NAME, { replicas: 5 });
@@ -262,7 +262,7 @@ test('nodes that do not know how to change their voters are told of, and asked a
   expect(world.breaches).toEqual([]);
 });
 
-test('a status that is refused, as by an older definition, is told, and nobody is restarted meanwhile', async () => {
+test('a rejected status, as with an older CRD, is reported and blocks restarts', async () => {
   const hook: Hook = { resource: null };
   const world = worldWith(hook, 500);
   world.apply(NAME, {});

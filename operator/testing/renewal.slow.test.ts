@@ -45,7 +45,7 @@ describe.each(WAYS)('nodes get volumes of another StorageClass %s', (_, renewal)
   );
 });
 
-test('nobody gets a new volume unasked, and the condition says what to do', async () => {
+test('no volume is replaced without a request, and the condition says what to do', async () => {
   const world = await aboutToBeRenewed({ replicas: 3, replicasMax: 3 });
   world.apply(NAME, { storage: { ...FAST, replaceVolumes: false } });
   await world.run(MINUTE_MS);
@@ -58,7 +58,7 @@ test('nobody gets a new volume unasked, and the condition says what to do', asyn
   expect(world.breaches).toEqual([]);
 });
 
-test('a node stays as it is when the others have no room, or when it has the only copy of records', async () => {
+test('a node keeps its volume if the others lack free space, or it has the only replica', async () => {
   const world = await aboutToBeRenewed({ replicas: 4, replicasMax: 3 });
   const nodes = world.kubernetes.nodesOf(NAMESPACE, NAME);
   nodes.departureRefusal = 'NoRoom';

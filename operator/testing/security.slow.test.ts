@@ -103,7 +103,7 @@ class SecureWorld extends World {
 
 describe('TLS', () => {
   test(
-    'is turned on, given other certificates, and turned off again, and nodes always understand each other',
+    'is enabled, rotated and disabled, and the nodes can always communicate',
     async () => {
       const world = await SecureWorld.with({});
       const before = JSON.stringify(world.server.find('StatefulSet', NAMESPACE, NAME)?.['spec']);
@@ -131,7 +131,7 @@ describe('TLS', () => {
   );
 
   test(
-    'a change of mind half-way is safe, and so is a certificate that is missing',
+    'stays safe if a change is reverted halfway, or a certificate is missing',
     async () => {
       const world = await SecureWorld.with({});
       world.apply(NAME, allPorts('Required', { secretName: 'mine' }));
@@ -191,7 +191,7 @@ describe('TLS', () => {
   );
 
   test(
-    'certificates are renewed in time, and a new authority is trusted before it signs',
+    'certificates are renewed in time, and a new CA is trusted before it signs',
     async () => {
       const world = await SecureWorld.with(allPorts('Required', { certificateLifetime: '10m' }));
       const shown = (): X509Certificate =>

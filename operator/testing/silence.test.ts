@@ -9,7 +9,7 @@ import { NAMESPACE, World } from './world.ts';
 const NAME = 'sea';
 const MINUTE_MS = 60_000;
 
-test('a cluster is not called ready when no operator has said so lately', async () => {
+test('a cluster is not reported ready without a recent status from an operator', async () => {
   const world = new World();
   const { server } = world;
   const { operator } = world.startOperator('a');

@@ -6,7 +6,7 @@ import { World } from './world.ts';
 const NAME = 'sea';
 const MINUTE_MS = 60_000;
 
-test('an operator that may not list pods does not lead, before it may', async () => {
+test('an operator does not lead until it may list pods', async () => {
   const world = new World();
   const watch = world.server.onRequest;
   const forbidden = new Set(['newer', 'older']);

@@ -197,7 +197,7 @@ test('a namespace whose writes fail holds up no other', async () => {
   }
 });
 
-test('nothing is made that the ledgers cannot record', async () => {
+test('nothing is created that the ledgers cannot record', async () => {
   const world = await TeamWorld.open();
   world.refuse(({ verb, name }) => verb !== 'get' && name?.endsWith('-ledger') === true);
   for (const kind of [TOPIC_KIND, USER_KIND]) {

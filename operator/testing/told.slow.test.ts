@@ -81,7 +81,7 @@ function place({ server }: World, name: string, nodeName: string): void {
   });
 }
 
-test('a host that has restarted is not taken for a node that fails', async () => {
+test('a host that has restarted is not mistaken for a node that fails', async () => {
   const world = await settled();
   place(world, `${NAME}-3`, 'h3');
   const terminated = { reason: 'Unknown', exitCode: 255, message: 'walrus: the last line\n' };
@@ -105,7 +105,7 @@ async function toldUntilSettled(world: World): Promise<readonly string[]> {
   return [...told];
 }
 
-test('the start of a cluster is told as what it is, and not as a failure', async () => {
+test("a cluster's startup is reported as such, not as a failure", async () => {
   const world = new World();
   world.startOperator('a');
   world.apply(NAME, { replicas: 3 });
@@ -118,7 +118,7 @@ test('the start of a cluster is told as what it is, and not as a failure', async
   ]);
 });
 
-test('so is a rolling restart', async () => {
+test('a rolling restart is reported as such, not as a failure', async () => {
   const world = await settled();
   world.apply(NAME, { image: 'better' });
   const why = 'because its template has changed';
@@ -138,7 +138,7 @@ test('so is a rolling restart', async () => {
   expect(Ready).toBe('InProgress: restarting sea-3, because it gets version 2.0.0');
 });
 
-test('a cluster that loses nodes as wanted says how many it has, and how many are wanted', async () => {
+test('a cluster that scales in reports its current and desired node counts', async () => {
   const world = await settled();
   world.apply(NAME, { replicas: 1 });
   await world.run(3000);
@@ -149,7 +149,7 @@ test('a cluster that loses nodes as wanted says how many it has, and how many ar
   expect(text).toMatch(/^in progress +decommissioning node 3/m);
 });
 
-test('a lost disk that the cluster does not give up is waited for, and the reason is told', async () => {
+test('a lost disk that the cluster does not give up is waited for, and the reason is reported', async () => {
   const world = await settled();
   world.kubernetes.nodesOf(NAMESPACE, NAME).soleCopies = 2;
   world.kubernetes.loseHost(NAMESPACE, `${NAME}-2`);
@@ -178,7 +178,7 @@ test.each([2, 3])('node %i is recovering until it serves on its new disk', async
   expect(world.breaches).toEqual([]);
 });
 
-test('a host that is off is named, and after five minutes the way out', async () => {
+test('a host that is off is reported, with the remedy after five minutes', async () => {
   const world = await settled();
   const lastTransitionTime = new Date(1_700_000_000_000 + world.scheduler.nowMs).toISOString();
   world.server.put({

@@ -54,7 +54,7 @@ async function worldWithCluster(): Promise<TopicWorld> {
   return world;
 }
 
-test('a topic is created once its cluster is there, and follows its object', async () => {
+test('a topic is created once its cluster exists, and follows its object', async () => {
   const world = new TopicWorld();
   world.startOperator('a');
   world.declare('orders', { partitions: 2, settings: { retention: '7d' } });
@@ -79,7 +79,7 @@ test('a topic is created once its cluster is there, and follows its object', asy
   expect(world.breaches).toEqual([]);
 });
 
-test('a topic that is there is adopted; what cannot be done is told, and it stays', async () => {
+test('an existing topic is adopted; an impossible change is reported, and the topic stays', async () => {
   const world = await worldWithCluster();
   const nodes = world.kubernetes.nodesOf(NAMESPACE, CLUSTER);
   world.topics.create(nodes, 'Orders_v2', { partitions: 3 });
@@ -107,7 +107,7 @@ test('a topic that is there is adopted; what cannot be done is told, and it stay
   expect(world.breaches).toEqual([]);
 });
 
-test('what somebody changes by hand is changed back; in a paused cluster it is only told', async () => {
+test('manual changes are reverted, or only reported in a paused cluster', async () => {
   const world = await worldWithCluster();
   const nodes = world.kubernetes.nodesOf(NAMESPACE, CLUSTER);
   world.declare('orders', { settings: { retention: '7d' } });
@@ -149,7 +149,7 @@ test('a deleted object leaves the topic, unless its policy is Delete and no othe
   expect(world.breaches).toEqual([]);
 });
 
-test('what is deleted while its operator is away, the next one deletes; nothing keeps the object', async () => {
+test('a deletion while no operator runs is carried out by the next one, without a finalizer', async () => {
   const world = await worldWithCluster();
   world.declare('orders', { deletionPolicy: 'Delete' });
   await world.run(1000);
@@ -167,7 +167,7 @@ test('what is deleted while its operator is away, the next one deletes; nothing 
   expect(world.breaches).toEqual([]);
 });
 
-test('without the definition of WalrusTopic, clusters are managed, and people are told once', async () => {
+test('without the WalrusTopic CRD, clusters are managed, and that is reported once', async () => {
   const world = new TopicWorld();
   const watch = world.server.onRequest;
   let isInstalled = false;

@@ -83,7 +83,7 @@ class UserWorld extends World {
   }
 }
 
-test('a user gets a password in a Secret, rules and limits, and follows its object', async () => {
+test('a user gets a password in a Secret, ACLs and quotas, and follows its object', async () => {
   const world = await UserWorld.open();
   world.declare('shop', { rules: [WRITE], limits: { produceBytesPerSecond: '1MiB' } });
   await world.run(1000);
@@ -192,7 +192,7 @@ test('a user gets ACLs on transactional ids', async () => {
   ]);
 });
 
-test('a password comes from a Secret that is there, and changes with it', async () => {
+test('a password comes from an existing Secret, and changes with it', async () => {
   const world = await UserWorld.open();
   world.declare('shop', { password: { secretName: 'mine', key: 'password' } });
   await world.run(1000);
@@ -256,7 +256,7 @@ test("a Secret's labels and annotations survive a rotation, and follow the templ
   expect(world.writes.slice(length).join()).not.toContain('put user');
 });
 
-test('a user that is there keeps its password; a second object for it has no effect', async () => {
+test('an existing user keeps its password; a second object for it has no effect', async () => {
   const world = await UserWorld.open();
   world.inCluster.passwords.set('Ann Smith', 'own');
   world.declare('ann', { userName: 'Ann Smith', rules: [WRITE] });
@@ -281,7 +281,7 @@ test('the status of an adopted user says how to keep it, and that works', async 
   expect(world.passwords).toEqual({ ann: 'own' });
 });
 
-test('a user goes with its object, also if no operator runs then, and nothing keeps the object', async () => {
+test('a user is deleted with its object, even if no operator runs then, without a finalizer', async () => {
   const world = await UserWorld.open();
   world.declare('gone', { rules: [WRITE], limits: { connections: 9 } });
   world.declare('kept', { deletionPolicy: 'Retain' });
@@ -299,7 +299,7 @@ test('a user goes with its object, also if no operator runs then, and nothing ke
   expect(world.breaches).toEqual([]);
 });
 
-test('an object that is re-created is about a new user, with another password', async () => {
+test('a recreated object gets a new user, with another password', async () => {
   const world = await UserWorld.open();
   world.declare('shop', { rules: [WRITE] });
   await world.run(1000);
@@ -324,7 +324,7 @@ test("the operator's own user belongs to no object", async () => {
   expect(world.passwords).toEqual({ 'walrus-operator': 'own' });
 });
 
-test('a Secret that somebody else has made is not written to', async () => {
+test('a foreign Secret is not overwritten', async () => {
   const world = await UserWorld.open();
   world.putSecret('sea-users', 'theirs');
   const before = world.server.find('Secret', NAMESPACE, 'sea-users');
@@ -337,7 +337,7 @@ test('a Secret that somebody else has made is not written to', async () => {
   expect(world.reason('shop')).toBe('AsDeclared');
 });
 
-describe('no rule stays that the spec no longer names', () => {
+describe('ACLs that the spec no longer has are removed', () => {
   const other = { ...WRITE, name: 'refunds' };
 
   test.each([0, 5, 10, 20, 40, 80])('when it changes again after %i ms', async (ms) => {

@@ -117,7 +117,7 @@ test('where a file system grows only when a pod starts, each pod restarts in its
   expect(world.breaches).toEqual([]);
 });
 
-test('volumes that cannot grow are told of, nothing waits for them, and a new one is larger', async () => {
+test('volumes that cannot grow are reported and block nothing, and a new one is larger', async () => {
   const world = await begun('10Gi', 'local');
   world.apply(NAME, { storage: { size: '20Gi', storageClassName: 'local' }, image: 'better' });
   await world.run(5 * MINUTE_MS);
@@ -137,7 +137,7 @@ test('volumes that cannot grow are told of, nothing waits for them, and a new on
   expect(world.breaches).toEqual([]);
 });
 
-test('without the right to read classes, the answer of the API server is told', async () => {
+test("without permission to read StorageClasses, the API server's error is reported", async () => {
   const world = await begun();
   const watch = world.server.onRequest;
   const why = 'the storageclass that provisions the pvc must support resize';

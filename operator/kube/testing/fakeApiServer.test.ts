@@ -37,7 +37,7 @@ function stored(): Stored {
 }
 
 describe('the API server in memory', () => {
-  test('server-side apply: who owns a field keeps it, unless it is taken by force', () => {
+  test('server-side apply: a manager keeps its field, unless another forces it', () => {
     apply({ a: 1, b: { c: 1, d: 1 } });
     expect(apply({ a: 2 }, 'two')).toBe(409);
     expect(apply({ a: 1, e: 1 }, 'two')).not.toBe(409);
@@ -48,7 +48,7 @@ describe('the API server in memory', () => {
     expect(stored()['spec']).toEqual({ a: undefined, b: { c: 9 }, replicas: 1 });
   });
 
-  test('a write of what is there already changes no version', () => {
+  test('a no-op write keeps the resource version', () => {
     apply({ a: 1 });
     const { resourceVersion } = stored().metadata;
     apply({ a: 1 });
@@ -57,7 +57,7 @@ describe('the API server in memory', () => {
     expect(stored().metadata['generation']).toBe(2);
   });
 
-  test('writes by an old version are refused, merge patches and scale as well', () => {
+  test('writes with a stale resource version are rejected, including merge patches and scale', () => {
     apply({ a: 1 });
     const metadata = { ...METADATA, resourceVersion: '1' };
     expect(ask({ method: 'PUT', body: { metadata, spec: {} } })).toBe(409);
@@ -70,7 +70,7 @@ describe('the API server in memory', () => {
     expect(stored()['spec']).toEqual({ a: 1, replicas: 5 });
   });
 
-  test('the status is a subresource: neither writes the other', () => {
+  test('the status subresource and the object are written independently', () => {
     apply({ a: 1 });
     const status = { metadata: METADATA, spec: { a: 9 }, status: { b: 1 } };
     const query = { fieldManager: 'one' };
@@ -81,7 +81,7 @@ describe('the API server in memory', () => {
     expect([stored()['spec'], stored()['status']]).toEqual([{ a: 9, replicas: 1 }, { b: 1 }]);
   });
 
-  test('a deletion is by UID, and takes what the object owns with it', () => {
+  test('a deletion checks the UID, and cascades to owned objects', () => {
     apply({ a: 1 });
     const { uid } = stored().metadata;
     const owned = { namespace: 'ocean', name: 'p', ownerReferences: [{ uid }] };
@@ -91,7 +91,7 @@ describe('the API server in memory', () => {
     expect([ask({}), server.all('Service')]).toEqual([404, []]);
   });
 
-  test('what is applied for the first time has to be created, for who may do what', () => {
+  test('the first apply of an object also needs the create verb', () => {
     apply({ a: 1 });
     apply({ a: 2 });
     expect(server.asked.map(({ verb }) => verb)).toEqual(['patch', 'create', 'patch']);

@@ -41,7 +41,7 @@ test.each([
   expect(judged(settled(), change)).toBe(expected);
 });
 
-test('a status from memory does not open the budget', () => {
+test('a status that may be stale does not open the budget', () => {
   const leader = { nodeId: 1, isFresh: false };
   expect(judged(settled(), () => ({ leader }))).toBe('Closed Unknown NotReported');
 });

@@ -18,8 +18,8 @@ function messageOf({ conditions }: Plan, type: string): string {
   return conditions.find((condition) => condition.type === type)?.message ?? '';
 }
 
-describe('a plan is held up', () => {
-  test('by names that others have: all of them are told at once', () => {
+describe('a plan is blocked', () => {
+  test('by name conflicts, which are all reported at once', () => {
     const cluster = new ModelCluster(3);
     settle(cluster);
     cluster.disown('Service', 'sea');
@@ -31,7 +31,7 @@ describe('a plan is held up', () => {
     expect(messageOf(last, 'ConfigurationValid')).toContain('Service sea-nodes, Service sea.');
   });
 
-  test('by what goes with the cluster that had the name before, which is waited for', () => {
+  test('until the objects of a deleted cluster of the same name are gone', () => {
     const cluster = new ModelCluster(3);
     settle(cluster);
     cluster.disown('Service', 'sea', 'Former');
@@ -42,7 +42,7 @@ describe('a plan is held up', () => {
     expect(messageOf(last, 'Progressing')).toContain('Service sea');
   });
 
-  test('by a pod that cannot be made, which is told when it has not come for long', () => {
+  test('by a pod that cannot be created, which is reported after a while', () => {
     const cluster = new ModelCluster(3);
     settle(cluster);
     cluster.unmade.add(4);
@@ -104,7 +104,7 @@ describe('a plan is held up', () => {
     expect(message).toContain('Have the gates removed by whoever set them');
   });
 
-  test('by two nodes each of which keeps the other from being restarted', () => {
+  test("by two nodes that block each other's restart", () => {
     const cluster = new ModelCluster(3);
     settle(cluster);
     cluster.nodes.drain(2);
@@ -123,7 +123,7 @@ describe('a plan is held up', () => {
   test.each([
     ['all', [1, 2, 3], 'False NodesUnreachable'],
     ['too many', [2, 3], 'False NodesNotReady'],
-  ])('by hosts that %s nodes lack, whatever else is seen of it', (_, hostless, ready) => {
+  ])('by %s unschedulable nodes, and Progressing gives the reason', (_, hostless, ready) => {
     const cluster = new ModelCluster(3);
     settle(cluster);
     for (const ordinal of hostless) {

@@ -29,7 +29,7 @@ describe('a pod that is replaced', () => {
     return { cluster, ordinal };
   }
 
-  test('is there again, of the wanted revision, before the next one goes', () => {
+  test('is back at the desired revision before the next one is deleted', () => {
     const { cluster, ordinal } = firstReplaced();
     passes(cluster, () => revisionsOf(cluster).includes(`${ordinal}@2`));
     expect(revisionsOf(cluster).filter((each) => each.endsWith('@1'))).toHaveLength(2);
@@ -38,7 +38,7 @@ describe('a pod that is replaced', () => {
     expect(cluster.violations).toEqual([]);
   });
 
-  test('is not waited for when its host is gone, and it does not end', () => {
+  test('is not awaited if it is stuck terminating on a lost host', () => {
     const { cluster, ordinal } = firstReplaced();
     cluster.terminating.add(ordinal);
     const areDeleted = (): number =>
@@ -54,7 +54,7 @@ describe('a pod that is replaced', () => {
 });
 
 describe('a pod that is re-created', () => {
-  test('comes back as it was also when all is paused while another one is replaced', () => {
+  test('keeps its revision if the cluster is paused while another pod is replaced', () => {
     const cluster = new ModelCluster(3);
     settle(cluster);
     cluster.change({ image: 'better' });
@@ -77,7 +77,7 @@ describe('a pod that is re-created', () => {
     expect(cluster.violations).toEqual([]);
   });
 
-  test('does not get a first image that was no good, though not all were ever ready since', () => {
+  test('does not get a bad initial image, even if the pods were never all ready since', () => {
     const cluster = new ModelCluster(4);
     cluster.badImages.add('bad');
     cluster.change({ image: 'bad' });

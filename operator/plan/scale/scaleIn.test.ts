@@ -22,8 +22,8 @@ function passes(cluster: ModelCluster, count: number): Plan {
   return last;
 }
 
-describe('fewer nodes', () => {
-  test('the last ones leave, one after the other, and their numbers can come back', checkSmaller);
+describe('scaling in', () => {
+  test('the last nodes leave one at a time, and their ordinals can be reused', checkSmaller);
 
   test('the last one leaves, then the next one, with their volumes', () => {
     const cluster = wanting(3);
@@ -52,7 +52,7 @@ describe('fewer nodes', () => {
     expect(conditions.find(({ type }) => type === 'Progressing')?.message).toContain(problem);
   });
 
-  test('a node that is wanted again half-way stays', () => {
+  test('a node stays if the scale-in is reverted halfway', () => {
     const cluster = wanting(4);
     passes(cluster, 3);
     cluster.change({ replicas: 5 });
@@ -62,7 +62,7 @@ describe('fewer nodes', () => {
     expect(cluster.nodes.members).toHaveLength(5);
   });
 
-  test('more nodes after fewer: the same number comes back on a new disk', () => {
+  test('scaling out again reuses the ordinal with a new disk', () => {
     const cluster = wanting(4);
     settle(cluster);
     const before = cluster.nodes.disks.size;
@@ -95,7 +95,7 @@ describe('fewer nodes', () => {
     expect([...cluster.nodes.leaving.keys()]).toEqual([5]);
   });
 
-  test('one that never joined, and whose volume has no host: whose word is needed', () => {
+  test('an unschedulable node that never joined waits for the user to delete its claim', () => {
     const cluster = new ModelCluster(3);
     settle(cluster);
     cluster.nodes.isClosed = true;

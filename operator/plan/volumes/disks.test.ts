@@ -4,7 +4,7 @@ import { situationOf } from '../situation.ts';
 import { ModelCluster } from '../testing/model.ts';
 import { conditionOf, settle } from '../testing/randomRuns.ts';
 
-test('full disks that stop writes are told by Ready and Available, with what to do', () => {
+test('full disks that stop writes are reported by Ready and Available, with the remedy', () => {
   const cluster = new ModelCluster(3);
   settle(cluster);
   for (const node of [1, 2]) cluster.nodes.diskTroubles.set(node, 'Full');
@@ -25,7 +25,7 @@ test.each([
   ['Full', 'True DiskFull'],
   ['Low', 'True DiskNearlyFull'],
   ['Slow', 'True DiskSlow'],
-] as const)('one disk in trouble (%s) is told by Degraded alone', (trouble, condition) => {
+] as const)('one disk in trouble (%s) is reported by Degraded alone', (trouble, condition) => {
   const cluster = new ModelCluster(3);
   settle(cluster);
   cluster.nodes.diskTroubles.set(3, trouble);

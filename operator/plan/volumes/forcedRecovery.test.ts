@@ -74,7 +74,7 @@ test.each<[string, string, Partial<NodeStatus>]>([
   expect(forceRecovery(situation(request, node))?.risky).toBeUndefined();
 });
 
-test('a running pod that the operator cannot ask is not taken for lost', () => {
+test('a running pod that the operator cannot reach is not treated as lost', () => {
   const { observed } = situation('d.1', { hasLostQuorum: true }, []);
   const nodes = new Map([...observed.admin.nodes].filter(([ordinal]) => ordinal === 1));
   const cutOff = situationOf({ ...observed, admin: { ...observed.admin, nodes, cluster: null } });

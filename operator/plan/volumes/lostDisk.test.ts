@@ -24,7 +24,7 @@ describe('a lost disk', () => {
 
   test('a host that does not answer proves nothing', checkHostNotReady);
 
-  test('of two that are gone at once, none is given up without a word', () => {
+  test('of two that are lost at once, neither is given up without confirmation', () => {
     const last = checkHostsGone();
     expect(messageOf(last, 'Degraded')).toMatch(
       /^Down: nodes 2, 4\. sea-2 waits for its volume .* The disks of nodes 2, 4 are missing at the same time, .* Bring back the disks of host-2, host-4\. .* kubectl annotate wc sea --overwrite walrus.io\/lost-disk=disk-\d /,
@@ -32,7 +32,7 @@ describe('a lost disk', () => {
     expect(last.risky).toBeNull();
   });
 
-  test('Manual: the condition names the command, and the word is enough', () => {
+  test('Manual: the condition names the command, and that confirmation suffices', () => {
     const cluster = new ModelCluster(3);
     cluster.change({ storage: { size: '1Gi', onLostDisk: 'Manual' } });
     settle(cluster);

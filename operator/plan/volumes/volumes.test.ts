@@ -145,7 +145,7 @@ test.each(CASES)('volumes: $what', (given) => {
   expect(steps.filter(({ isLast, risky }) => isLast || risky !== undefined)).toEqual([]);
 });
 
-test('a growth that is refused in this pass is no operation', () => {
+test('an expansion that was rejected in this reconcile starts no operation', () => {
   const situation = situationOf(
     observed({ what: '', size: '20Gi', volumes: ['10Gi', '10Gi', '10Gi'], wanted: [] }),
   );
@@ -155,7 +155,7 @@ test('a growth that is refused in this pass is no operation', () => {
   expect(changeVolumes(situation, { remarks: [refusal], isQuiet: true })).toEqual([]);
 });
 
-test('volumes that cannot change are named, and what to do', () => {
+test('volumes that cannot change are reported with the remedy', () => {
   const cluster = new ModelCluster(3);
   cluster.change({ storage: { size: '20Gi', storageClassName: 'fast' } });
   settle(cluster);
@@ -177,7 +177,7 @@ test('volumes that cannot change are named, and what to do', () => {
   );
 });
 
-test('a pod restarts for its file system when that does not grow in use, and only once', () => {
+test('a pod restarts once if its file system cannot be expanded online', () => {
   const cluster = settled();
   cluster.wait();
   settle(cluster);
@@ -199,7 +199,7 @@ test('a pod restarts for its file system when that does not grow in use, and onl
   expect(remount(situationOf({ ...restarted, pods }))).toBeNull();
 });
 
-describe('a claim without a volume, of a StorageClass that is not wanted any more', () => {
+describe('an unbound claim of an outdated StorageClass', () => {
   const NOT_FOUND = 'storageclass.storage.k8s.io "typo" not found';
 
   interface Stuck {
@@ -235,7 +235,7 @@ describe('a claim without a volume, of a StorageClass that is not wanted any mor
     ['before the cluster begins', { hasBegun: false, wanted: 'fast' }],
     ['of a new node', { hasBegun: true, wanted: 'fast' }],
     ['with the default class instead', { hasBegun: false }],
-  ])('is made again %s', (_, stuck) => {
+  ])('is recreated %s', (_, stuck) => {
     expect(writes(stuck)).toEqual(['drop data-sea-3']);
   });
 
@@ -248,7 +248,7 @@ describe('a claim without a volume, of a StorageClass that is not wanted any mor
   });
 });
 
-test('before the cluster begins, its nodes get the StorageClass that is wanted now', () => {
+test('before the bootstrap, nodes get the current StorageClass', () => {
   const cluster = settled();
   cluster.change({ storage: { size: '10Gi', storageClassName: 'fast' } });
   const found = cluster.observe();
@@ -335,7 +335,7 @@ describe('the former disk of a node that got a new volume', () => {
   });
 });
 
-describe('a node that lacks the room to catch up, whose volume is enlarged', () => {
+describe('a node that lacks the space to catch up, and whose volume is expanded', () => {
   /** Node 2 waits for room. @param volumes - As in the table above. */
   function stuck(volumes: readonly string[], pendingMs: number | null = null): Observed {
     const cluster = settled();
@@ -360,14 +360,14 @@ describe('a node that lacks the room to catch up, whose volume is enlarged', () 
     return plan({ desired: wanted, observed: found, newClusterId: '0'.repeat(32) });
   }
 
-  test('grows first, and the status tells that', () => {
+  test('is expanded first, as the status reports', () => {
     const { writes, operation } = planned(stuck(['10Gi', '10Gi', '10Gi']));
     expect(writes[0]).toMatchObject({ object: { spec: { maxUnavailable: 0 } } });
     expect(writes.slice(1).map(textOf)).toEqual(['GrowClaim 2 20Gi']);
     expect(operation?.step).toBe('growing the volume of node 2 from 10Gi to 20Gi');
   });
 
-  test('restarts when its file system only grows then, before anything waits for it', () => {
+  test('restarts first if its file system can only be expanded offline', () => {
     const { operation } = planned(stuck(['10Gi', '10Gi<20Gi', '10Gi'], 10 * MINUTE_MS));
     expect(operation?.step).toMatch(/^restarting sea-2, because its file system only grows /);
   });
