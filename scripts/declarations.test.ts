@@ -12,7 +12,7 @@ afterEach(() => {
   fs.rmSync(folder, { recursive: true });
 });
 
-test('leaves what the entries need, and names files that are there', () => {
+test('keeps the declarations that the entry points need, and imports only existing files', () => {
   const files = {
     'client/index.d.ts': `import type { A } from '../base/a.ts';\nexport type { B } from "./b.ts";\n`,
     'client/b.d.ts': `export type B = import('../base/c.ts').C | import('node:fs').Stats;\n`,

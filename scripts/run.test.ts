@@ -68,7 +68,7 @@ describe('scripts/run.mjs', () => {
     ['all of it', { packages: PACKAGES }],
     ['all but what is for other platforms', { packages: { 'node_modules/sea': sea } }],
     ['more than that', { packages: { ...PACKAGES, 'node_modules/more': sea } }],
-  ])('installs nothing where whoever it was has installed %s', (_, installed) => {
+  ])('installs nothing if the checkout already has %s', (_, installed) => {
     expect(project(installed).run()).toEqual({ status: 7, calls: 0 });
   });
 

@@ -43,12 +43,12 @@ function switchesOf(modules: readonly string[]): string[] {
 }
 
 describe('manifests', () => {
-  test('there is one for a specification at least', () => {
+  test('at least one exists', () => {
     expect(manifests.length).toBeGreaterThan(0);
   });
 
   test.each(manifests)(
-    '$spec names existing files, and configurations of the real thing',
+    '$spec names existing files, and configurations without a mutant',
     (manifest) => {
       for (const entry of [...manifest.models, ...manifest.mutants, ...manifest.witnesses]) {
         expect(existsSync(new URL(`${entry.module}.tla`, DIRECTORY))).toBe(true);
@@ -106,7 +106,7 @@ function toyManifest(spec: string, mutantCount: number): Manifest {
 }
 
 describe('parseManifest()', () => {
-  test('gives back what it was given', () => {
+  test('returns a valid manifest unchanged', () => {
     const manifest = toyManifest('Toy', 2);
     expect(parseManifest(JSON.parse(JSON.stringify(manifest)), 'toy')).toEqual(manifest);
   });
@@ -119,7 +119,7 @@ describe('parseManifest()', () => {
       json: { ...toyManifest('Toy', 1), witnesses: [{ ...MUTANT, name: 'small' }] },
       message: 'toy: the name small is used twice',
     },
-  ])('refuses with "$message"', ({ json, message }) => {
+  ])('rejects with "$message"', ({ json, message }) => {
     expect(() => parseManifest(json, 'toy')).toThrow(message);
   });
 });
@@ -142,7 +142,7 @@ describe('modelConfig', () => {
     expect(result).toContain('    Mutant = "SkipFence"\n    Nodes <- OneNode\n');
   });
 
-  test('overrideConstants() refuses a name that is not there', () => {
+  test('overrideConstants() rejects a name that is not there', () => {
     expect(() => overrideConstants(config, { Mutants: '1' })).toThrow('Cannot override Mutants');
   });
 
@@ -207,7 +207,7 @@ describe('selection', () => {
     ['--workers', '0'],
     ['--spec', 'Nope'],
     ['--only', 'Nope'],
-  ])('refuses %s %s %s', (...args) => {
+  ])('rejects %s %s %s', (...args) => {
     expect(() => select(...args)).toThrow();
   });
 });

@@ -86,18 +86,15 @@ describe('the table of actions', () => {
     ['Rewrite', ['Rewrite.tla']],
     ['Markers', ['Markers.tla']],
     ['Cuts', ['Cuts.tla']],
-  ])(
-    '%s names every action of its specification, and nothing that it has not',
-    (section, files) => {
-      const named = actions
-        .filter((row) => row.section === section)
-        .flatMap((row) => quoted(row.cells[0] ?? ''));
-      expect(named).toEqual(expect.arrayContaining(files.flatMap(actionsOf)));
-      expect(files.flatMap(operatorsOf)).toEqual(expect.arrayContaining(named));
-    },
-  );
+  ])('%s lists exactly the actions of its specification', (section, files) => {
+    const named = actions
+      .filter((row) => row.section === section)
+      .flatMap((row) => quoted(row.cells[0] ?? ''));
+    expect(named).toEqual(expect.arrayContaining(files.flatMap(actionsOf)));
+    expect(files.flatMap(operatorsOf)).toEqual(expect.arrayContaining(named));
+  });
 
-  test.each(actions)('$section: $cells.0 names what is there', ({ cells }) => {
+  test.each(actions)('$section: $cells.0 refers to existing code', ({ cells }) => {
     const source = cells[2] ?? '';
     const names = quoted(source);
     expect(names.length > 0 || /^(?:-|environment|not built: .+)$/.test(source)).toBe(true);

@@ -112,7 +112,7 @@ describe('parseTlcOutput() traces', () => {
 
 describe('parseTlcOutput() on broken outputs', () => {
   test.each(['', 'Killed', 'Progress(3) at 12:00: 5 states generated'])(
-    'never takes %j for a proof',
+    'never treats %j as a pass',
     (output) => {
       expect(parseTlcOutput(output).outcome).toEqual({
         kind: 'error',

@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import { parseOptions } from './options.ts';
 
-test('--only takes names in any usual form', () => {
+test('--only accepts names in any usual form', () => {
   const args = '--only a,b --only=c d --minutes 0.5'.split(' ');
   expect(parseOptions('verify', args)).toMatchObject({ only: ['a', 'b', 'c', 'd'], minutes: 0.5 });
 });

@@ -67,7 +67,7 @@ describe('writeArchive()', () => {
     expect((await write('three', 'changed')).digest).not.toBe(one.digest);
   });
 
-  test('every blob is what its digest says, and the index leads to all of them', async () => {
+  test('every blob matches its digest, and is reachable from the index', async () => {
     const { digest, out } = await write('whole', 'content');
     const layout = path.join(dir, 'layout');
     fs.mkdirSync(layout);

@@ -52,14 +52,14 @@ function elf({ cpu, interpreter = '', needed = [] }: Made): Buffer {
 }
 
 describe('readElf()', () => {
-  test('reads what a program is for and what it needs', () => {
+  test("reads a program's architecture and required libraries", () => {
     const made = { cpu: 'arm64', interpreter: '/lib/ld.so', needed: ['libc.so.6', 'libm.so.6'] };
     expect(readElf(elf(made as Made))).toEqual(made);
     expect(readElf(elf({ cpu: 'x64' }))).toEqual({ cpu: 'x64', interpreter: null, needed: [] });
     expect(readElf(elf({ cpu: 'riscv64' }))?.cpu).toBeNull();
   });
 
-  test('knows other files', () => {
+  test('recognizes files that are not ELF', () => {
     const bits32 = elf({ cpu: 'x64' }).fill(1, 4, 5);
     for (const file of [Buffer.from('#!/bin/sh\n'), Buffer.alloc(0), Buffer.alloc(99), bits32])
       expect(readElf(file)).toBeNull();
@@ -146,7 +146,7 @@ describe('a root file system of another architecture', () => {
     expect(() => names()).toThrow('lacks the library libtwo.so for arm64');
   });
 
-  test('is not left by its links', () => {
+  test('cannot be escaped through symlinks', () => {
     fs.symlinkSync('../../../../../../../lib/libtwo.so', path.join(dir, 'up'));
     expect(fileIn(dir, '/up')).toBe(path.join(dir, 'usr', 'lib', 'libtwo.so'));
     fs.symlinkSync('/round', path.join(dir, 'round'));

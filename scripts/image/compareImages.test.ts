@@ -61,7 +61,7 @@ describe('untar()', () => {
     expect(read.get('')).toMatchObject({ type: '5', owner: process.getuid?.() });
   });
 
-  test('refuses what it does not understand', () => {
+  test('rejects what it does not understand', () => {
     expect(() => untar(Buffer.alloc(1024, 'x'))).toThrow('not a tar archive');
     const device = Buffer.concat([...tar([file('a', '')])]).fill('3', 156, 157);
     expect(() => untar(device)).toThrow('an entry of the type 3');
@@ -69,7 +69,7 @@ describe('untar()', () => {
 });
 
 describe('differences()', () => {
-  test('are none between two that differ in the number and order of their layers', async () => {
+  test('ignores the number and order of layers', async () => {
     const layers = ENTRIES.map((entry) => [entry]).reverse();
     expect(differences(await image(), await image({ layers }))).toEqual([]);
   });
@@ -89,7 +89,7 @@ describe('differences()', () => {
     ['a directory', { config: { ...CONFIG, WorkingDir: '/bin' } }, 'directory: "/" | "/bin"'],
     ['a platform', { cpu: 'arm64' }, 'platform: "linux/amd64" | "linux/arm64"'],
   ];
-  test.each(cases)('tell %s', async (_, changed, line) => {
+  test.each(cases)('reports %s', async (_, changed, line) => {
     const told = differences(await image(), await image(changed));
     expect(told).toEqual([expect.stringContaining(line)]);
   });
@@ -124,18 +124,18 @@ describe('readArchive()', () => {
     return Buffer.concat([...tar([...blobs, file('index.json', index)])]);
   }
 
-  test('reads what engines write', async () => {
+  test('reads the archives of container engines', async () => {
     const images = readArchive(engineArchive());
     expect(images).toHaveLength(1);
     expect(differences(images[0]!, await image())).toEqual([]);
   });
 
-  test('believes no blob that is not what its digest says', () => {
+  test('rejects a blob that does not match its digest', () => {
     const spoil = (blob: Buffer): Buffer => Buffer.from(blob).fill(0, 0, 1);
     expect(() => readArchive(engineArchive(spoil))).toThrow('what is called sha256:');
   });
 
-  test('refuses layers that remove files', async () => {
+  test('rejects layers that remove files', async () => {
     await expect(image(withEntries(file('bin/.wh.run', '')))).rejects.toThrow('removes files');
   });
 });

@@ -81,7 +81,7 @@ describe('the Dockerfile', () => {
     expect(ports.map((port) => `${port}/tcp`)).toEqual(Object.keys(config.ExposedPorts ?? {}));
   });
 
-  test('runs nothing of the architecture that it is for', () => {
+  test('runs no binary of the target architecture', () => {
     expect(base).toEqual([['FROM', '${NODE_IMAGE} AS base']]);
     expect(saidBy(build, 'FROM')).toEqual(['--platform=${BUILDPLATFORM} ${NODE_IMAGE} AS build']);
     expect(saidBy(build, 'RUN')[0]).toMatch(/^npm ci --ignore-scripts /);
@@ -158,7 +158,7 @@ describe('productionPackages()', () => {
     for (const folder of packages) expect(fs.existsSync(path.join(ROOT, folder))).toBe(true);
   });
 
-  test('has none that is made when it is installed: it could be for another architecture', () => {
+  test('has no package that is built at install time, maybe for another architecture', () => {
     const made = Object.entries(lock.packages).filter(([, entry]) => 'hasInstallScript' in entry);
     const platform = { os: 'linux', cpu: 'arm64', libc: 'glibc' };
     const packages = productionPackages(lock, platform);
@@ -166,7 +166,7 @@ describe('productionPackages()', () => {
     for (const [folder] of made) expect(packages).not.toContain(folder);
   });
 
-  test('understands lists of what is not meant', () => {
+  test('supports negated platform lists', () => {
     const packages = { a: { os: ['!win32'] }, b: { os: ['!linux'] }, c: { dev: true }, '': {} };
     const here = { os: 'linux', cpu: 'x64', libc: 'glibc' };
     expect(productionPackages({ packages }, here)).toEqual(['a']);

@@ -35,11 +35,11 @@ describe('the alerts', () => {
     known = knownMetrics();
   });
 
-  test.each(RULES)('$alert asks for what there is', ({ expr }) => {
+  test.each(RULES)('$alert queries only existing metrics', ({ expr }) => {
     expect(problemsOf(expr, known)).toEqual([]);
   });
 
-  test('would be found out if they asked for anything else', () => {
+  test('fail the check if they query unknown metrics', () => {
     expect(problemsOf('walrus_raft_leader == 0', known)).toEqual(['no metric walrus_raft_leader']);
     expect(problemsOf('sum by (topic) (walrus_replicas{status="open"})', known)).toEqual([
       'walrus_replicas has no label status',
@@ -55,18 +55,18 @@ describe('the alerts', () => {
     ],
     ['walrus_errors_total > 0', 'walrus_errors_total is a counter'],
     ['delta(walrus_sync_seconds_count[5m])', 'walrus_sync_seconds_count is a counter'],
-  ])('would be found out with %s', (expr, problem) => {
+  ])('fail the check with %s', (expr, problem) => {
     expect(problemsOf(expr, known)).toEqual([expect.stringContaining(problem)]);
   });
 
   test.each(['deriv(walrus_raft_term[5m])', 'max_over_time(walrus_connections[1h])'])(
-    'may ask for %s',
+    'may query %s',
     (expr) => {
       expect(problemsOf(expr, known)).toEqual([]);
     },
   );
 
-  test('ask for error codes that there are, and that are counted from zero on', async () => {
+  test('use only existing error codes whose counters start at zero', async () => {
     const registry = new Registry();
     new PrometheusMetrics(registry);
     const text = await registry.metrics();
@@ -78,7 +78,7 @@ describe('the alerts', () => {
     }
   });
 
-  test('ask for conditions and reasons that there are', () => {
+  test('use only existing conditions and reasons', () => {
     const types = valuesOf('walrus_operator_cluster_condition', 'type');
     expect(types.length).toBeGreaterThan(0);
     for (const type of types) expect(Object.keys(CONDITION_REASONS)).toContain(type);
@@ -104,14 +104,14 @@ describe('docs/operations.md', () => {
     expect(entry).toMatch(/\nMeans: .+\n(?:.+\n)*\nLook: .+\n(?:.+\n)*\nDo: .+/);
   });
 
-  test('has queries for what there is', () => {
+  test('queries only existing metrics', () => {
     const known = knownMetrics();
     const queries = [...read('operations.md').matchAll(/`([^`\n]*\(walrus_[^`\n]*)`/g)];
     expect(queries.length).toBeGreaterThan(0);
     for (const [, query = ''] of queries) expect(problemsOf(query, known)).toEqual([]);
   });
 
-  test('uses commands that there are', () => {
+  test('uses only existing commands', () => {
     const commands = new Set([...read('cli.md').matchAll(/^### (.+)$/gm)].map(([, name]) => name));
     const groups = new Set([...commands].map((name) => name?.split(' ')[0]));
     const used = [

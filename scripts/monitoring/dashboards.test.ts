@@ -29,7 +29,7 @@ describe('the dashboards', () => {
     known = knownMetrics();
   });
 
-  test.each(PANELS)('$dashboard, $title: asks for what there is', ({ panel, variables }) => {
+  test.each(PANELS)('$dashboard, $title: queries only existing metrics', ({ panel, variables }) => {
     for (const { expr } of panel.queries) {
       expect(problemsOf(expr, known)).toEqual([]);
       const used = [...expr.matchAll(/\$(\w+)/g)].map(([, name]) => name);
@@ -47,7 +47,7 @@ describe('the dashboards', () => {
     for (const { legend } of panel.queries) expect(legend).not.toBe('');
   });
 
-  test.each(DASHBOARDS)('$title: panels lie beside each other', (dashboard) => {
+  test.each(DASHBOARDS)('$title: panels do not overlap', (dashboard) => {
     const { panels } = dashboardJson(dashboard) as { panels: readonly Placed[] };
     expect(new Set(panels.map(({ id }) => id)).size).toBe(panels.length);
     const taken = new Set<string>();
@@ -62,13 +62,13 @@ describe('the dashboards', () => {
     }
   });
 
-  test('have rows whose lines are full', () => {
+  test('have rows that fill the width', () => {
     for (const { rows } of DASHBOARDS)
       for (const { title, panels } of rows)
         expect([title, panels.reduce((sum, { width }) => sum + width, 0) % 24]).toEqual([title, 0]);
   });
 
-  test('are called in the runbook as they are', () => {
+  test('have the names that the runbook uses', () => {
     const runbook = fs.readFileSync(path.resolve(__dirname, '../../docs/operations.md'), 'utf8');
     const called = [...runbook.matchAll(/\*(Walrus \/ [^*]+)\*, row ([A-Z][a-z]+)/g)];
     expect(called.length).toBeGreaterThan(3);

@@ -55,7 +55,7 @@ test("the next file gets the product's modules, and nothing else", () => {
 test.each([
   ['fails', `test('fails', () => expect(1).toBe(2));`, 1],
   ['replaces modules', `jest.mock('./effect.js', () => ({ uses: 0 }));`, 0],
-])('a file that %s passes nothing on', (_, extra, status) => {
+])('a file that %s shares no modules with the next', (_, extra, status) => {
   expect(runTwice(UNTIDY + extra)).toEqual({ status, found: [FRESH, FRESH] });
 });
 

@@ -27,7 +27,7 @@ test.each([
   ['consumed only a part', `"accepted 1 1"\n${COMPLETED}`],
   ['consumed another trace', `"accepted 11 2"\n${COMPLETED}`],
   ['violated an invariant', '"accepted 1 2"\nError: Invariant TypeOK is violated.\n'],
-])('a search that %s is no pass', (_, output) => {
+])('a search that %s does not pass', (_, output) => {
   expect(rejectionsOf([TRACE], output)).toMatchObject([{ step: undefined }]);
 });
 
