@@ -2,7 +2,7 @@
 import { isCompacted } from '../base/configs/cleanupPolicy.ts';
 import type { Timer } from '../base/system/clock.ts';
 import { WalrusError } from '../base/errors.ts';
-import { REQUEST_OVERHEAD_BYTES } from '../protocol/client/recordRoom.ts';
+import { REQUEST_OVERHEAD_BYTES } from '../protocol/client/sizeLimits.ts';
 import { abortable, onAbort } from './abort.ts';
 import { Admin } from './admin/admin.ts';
 import { AdminRequests } from './admin/adminRequests.ts';

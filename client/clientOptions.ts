@@ -16,7 +16,7 @@ import { SIGNAL } from './abort.ts';
 import type { Credentials } from './net/credentials.ts';
 import { TLS } from './net/tlsOptions.ts';
 import type { TlsOptions } from './net/tlsOptions.ts';
-import type { TokenSource } from './net/tokenSignIn.ts';
+import type { TokenSource } from './net/tokenAuthenticator.ts';
 
 /** How to connect to a cluster. Times in ms. */
 export interface ClientOptions {

@@ -84,7 +84,7 @@ export type { FailoverOptions } from './mirror/failover.ts';
 export type { MirroredTopic, MirroredTopics } from '../protocol/client/mirrors.ts';
 export type { TransactionDescription } from '../protocol/client/transactions.ts';
 export type { TextClient, TextReply, TextRequest } from './textClient.ts';
-export type { TokenSource } from './net/tokenSignIn.ts';
+export type { TokenSource } from './net/tokenAuthenticator.ts';
 export type { TlsOptions } from './net/tlsOptions.ts';
 export type {
   DescribedConfig,

@@ -15,7 +15,7 @@ import type { TextCommand, TextReply as ParsedReply } from '../protocol/text.ts'
 import { invalidTopicName, nameProblem } from '../protocol/topicName.ts';
 import { passwordOf } from './net/credentials.ts';
 import type { Credentials } from './net/credentials.ts';
-import { tokenOf } from './net/tokenSignIn.ts';
+import { tokenOf } from './net/tokenAuthenticator.ts';
 import type { ClientWorld } from './world.ts';
 
 const REPLY_BYTES_MAX = 256 * MIB;

@@ -31,7 +31,7 @@ import type {
   MirroredTopics,
   StoredGroup,
 } from '../../protocol/client/mirrors.ts';
-import { REQUEST_OVERHEAD_BYTES, batchRoom } from '../../protocol/client/recordRoom.ts';
+import { REQUEST_OVERHEAD_BYTES, batchRoom } from '../../protocol/client/sizeLimits.ts';
 import { AdminRequests } from '../admin/adminRequests.ts';
 import { settingsOf } from '../clientOptions.ts';
 import type { ClientOptions } from '../clientOptions.ts';

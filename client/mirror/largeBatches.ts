@@ -2,7 +2,7 @@
 import { WalrusError } from '../../base/errors.ts';
 import { FRAME_LIMIT_BYTES_MAX } from '../../base/net/frameLimit.ts';
 import { MIB } from '../../base/units.ts';
-import { REQUEST_OVERHEAD_BYTES, batchRoom } from '../../protocol/client/recordRoom.ts';
+import { REQUEST_OVERHEAD_BYTES, batchRoom } from '../../protocol/client/sizeLimits.ts';
 import { baseOffsetOf, endOffsetOf } from '../../protocol/recordBatch.ts';
 
 /** The largest batch of a node with default settings, and if `max.message.bytes` allows more. */

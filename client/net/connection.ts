@@ -32,7 +32,7 @@ import { FRAME_HEADER_BYTES, FrameDecoder } from '../../protocol/frame.ts';
 import { signIn } from './credentials.ts';
 import type { Credentials } from './credentials.ts';
 import type { ClientWorld } from '../world.ts';
-import { TokenSignIn, lacksToken } from './tokenSignIn.ts';
+import { TokenSignIn, lacksToken } from './tokenAuthenticator.ts';
 import { Liveness } from './liveness.ts';
 import type { Watched } from './liveness.ts';
 import type { HeadWatch, RequestOptions } from './requestOptions.ts';

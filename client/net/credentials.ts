@@ -9,7 +9,7 @@ import type {
 import type { HandshakeResponse } from '../../protocol/client/handshake.ts';
 import { isSignedBy, provePassword, startScram } from '../../protocol/scram.ts';
 import type { ClientWorld } from '../world.ts';
-import type { TokenSource } from './tokenSignIn.ts';
+import type { TokenSource } from './tokenAuthenticator.ts';
 
 const MECHANISM = 'SCRAM-SHA-256';
 const NONCE_BYTES = 18;

@@ -11,7 +11,7 @@ import type { NodeId } from '../../base/units.ts';
 import { APIS } from '../../protocol/client/apis.ts';
 import type { AnyApi, Api } from '../../protocol/client/codec.ts';
 import { Connection, SLOWED_MS_MAX } from './connection.ts';
-import { lacksToken } from './tokenSignIn.ts';
+import { lacksToken } from './tokenAuthenticator.ts';
 import type { Credentials } from './credentials.ts';
 import type { ClientWorld } from '../world.ts';
 import { backOffMs } from '../world.ts';

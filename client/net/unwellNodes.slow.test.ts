@@ -3,7 +3,7 @@ import { expect, test } from '@jest/globals';
 import { assertDefined } from '../../base/assert.ts';
 import { clientAddressOf } from '../../node/sim/simClients.ts';
 import type { Machine } from '../../node/sim/simCluster.ts';
-import { AILMENTS } from '../../node/sim/unwell/ailments.ts';
+import { AILMENTS } from '../../node/sim/unwell/hostFaults.ts';
 import type { Client } from '../client.ts';
 import { SmallCluster } from '../testing/smallCluster.ts';
 

@@ -6,7 +6,7 @@ import { lastingFailure } from '../../base/scheduling/lastingFailure.ts';
 import type { Offset } from '../../base/units.ts';
 import { KIB } from '../../base/units.ts';
 import type { ProducedBatch } from '../../protocol/client/produce.ts';
-import { batchRoom, recordRoom } from '../../protocol/client/recordRoom.ts';
+import { batchRoom, recordRoom } from '../../protocol/client/sizeLimits.ts';
 import { BATCH_HEADER_BYTES } from '../../protocol/recordBatch.ts';
 import { RecordBatchBuilder } from '../../protocol/recordBatchBuilder.ts';
 import { SpareBuffers } from '../../protocol/spareBuffers.ts';

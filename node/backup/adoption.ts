@@ -8,7 +8,7 @@ import type { TieringContext } from '../tiering/settings.ts';
 import type { Stores } from '../tiering/stores.ts';
 import { backupPolicyOf } from './backupPolicy.ts';
 import { listClusters, listSnapshots } from './restorePoints.ts';
-import { successorsFolder } from './strangers.ts';
+import { successorsFolder } from './otherWriters.ts';
 
 /** A cluster has stopped once it has missed so many backups. */
 const MISSED_COUNT = 3;

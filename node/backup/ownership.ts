@@ -20,8 +20,8 @@ import { backupKeys, backupsFolder } from '../tiering/layout.ts';
 import type { TieringContext } from '../tiering/settings.ts';
 import type { Stores } from '../tiering/stores.ts';
 import { listCuts } from './restorePoints.ts';
-import { noticeKey, successorsFolder, tracesIn } from './strangers.ts';
-import type { Trace } from './strangers.ts';
+import { noticeKey, successorsFolder, tracesIn } from './otherWriters.ts';
+import type { Trace } from './otherWriters.ts';
 
 /** So many checks pass between a started cluster's first backup and its first deletion. */
 const ANNOUNCED_CHECK_COUNT = 3;

@@ -10,7 +10,7 @@ import { ALL_CLUSTERS } from '../tiering/settings.ts';
 import type { TieringContext } from '../tiering/settings.ts';
 import type { Stores } from '../tiering/stores.ts';
 import { listClusters, listCuts, listSnapshots } from './restorePoints.ts';
-import { successorsFolder } from './strangers.ts';
+import { successorsFolder } from './otherWriters.ts';
 
 const RECHECK_MS = 60_000;
 

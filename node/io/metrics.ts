@@ -8,7 +8,7 @@ import type { UserLimitName } from '../../base/access/userLimits.ts';
 import type { ClientProtocol, Metrics, Protocol } from '../metrics/metrics.ts';
 import { BatchedHistogram, batchedCounter } from './batchedMetrics.ts';
 import { RequestMetrics } from './requestMetrics.ts';
-import { SlowedUsers } from './slowedUsers.ts';
+import { SlowedUsers } from './throttledUsers.ts';
 import { MOVE_REASONS } from '../../base/cluster/balancing.ts';
 
 /**

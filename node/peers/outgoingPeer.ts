@@ -10,7 +10,7 @@ import { Backoff } from '../../base/scheduling/backoff.ts';
 import type { Timer } from '../../base/system/clock.ts';
 import { WalrusError } from '../../base/errors.ts';
 import type { ByteStream, GenerationStanding, StreamHandlers } from '../../base/system/network.ts';
-import { hasRoomFor } from '../../base/scheduling/room.ts';
+import { hasRoomFor } from '../../base/scheduling/queueCapacity.ts';
 import { FrameDecoder } from '../../protocol/frame.ts';
 import {
   HELLO_FRAME_LIMIT_BYTES,

@@ -11,7 +11,7 @@ import {
   snapshotAt,
 } from '../backup/restorePoints.ts';
 import type { LoadedPoint, RestorePoint } from '../backup/restorePoints.ts';
-import { foreignBackups, isAmong } from '../backup/strangers.ts';
+import { foreignBackups, isAmong } from '../backup/otherWriters.ts';
 import { lastRival } from '../backup/thinnedBackups.ts';
 import { CLUSTERS_FOLDER, backupKeys } from '../tiering/layout.ts';
 import type { Stamp } from '../tiering/layout.ts';

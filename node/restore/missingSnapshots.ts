@@ -3,7 +3,7 @@ import type { StoreReader } from '../../base/system/objectStore.ts';
 import { allCutsFolder, cutKey } from '../backup/cutLayout.ts';
 import { listCuts, listSnapshots, manifestAt } from '../backup/restorePoints.ts';
 import type { RestorePoint } from '../backup/restorePoints.ts';
-import { isAmong } from '../backup/strangers.ts';
+import { isAmong } from '../backup/otherWriters.ts';
 import { backupKeys, stampOf } from '../tiering/layout.ts';
 import type { Stamp } from '../tiering/layout.ts';
 import { decodeCommand } from '../state/codec/commandCodec.ts';

@@ -12,7 +12,7 @@ import { assert } from '../../base/assert.ts';
 import type { Clock, Timer } from '../../base/system/clock.ts';
 import type { CommitResult, DiskQueue } from '../../base/system/diskQueue.ts';
 import { messageOf, WalrusError } from '../../base/errors.ts';
-import { hasRoomFor } from '../../base/scheduling/room.ts';
+import { hasRoomFor } from '../../base/scheduling/queueCapacity.ts';
 import { KIB, MIB } from '../../base/units.ts';
 import { CATALOG_PATH, type Catalog } from './catalog.ts';
 import type { CommitMember } from './commitMember.ts';

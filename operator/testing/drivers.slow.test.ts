@@ -1,6 +1,6 @@
 /** Drains and healing with other volume drivers, and beside a node that never joined. */
 import { expect, jest, test } from '@jest/globals';
-import { ZFS_LABEL, withDriver } from './consentStories.ts';
+import { ZFS_LABEL, withDriver } from './consentScenarios.ts';
 import { ModelPlatform } from './modelPlatform.ts';
 import { NAME } from './poolTrial.ts';
 import { NAMESPACE } from './world.ts';

@@ -9,7 +9,7 @@ import {
   hostsUpgraded,
   onSharedHosts,
   rolled,
-} from './hostStories.ts';
+} from './hostScenarios.ts';
 import { NAME, PoolTrial } from './poolTrial.ts';
 import type { PoolOptions } from './poolTrial.ts';
 

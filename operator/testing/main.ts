@@ -21,13 +21,13 @@ if (!isClean) plant(bug.changes);
 
 async function tell(name: StoryName): Promise<void> {
   // Nothing that a bug may be planted in is loaded before.
-  const stories = await import('./stories.ts');
-  const volumes = await import('./volumeStories.ts');
-  const pool = await import('./poolStories.ts');
-  const hosts = await import('./hostStories.ts');
-  const unattended = await import('./unattendedStories.ts');
-  const consent = await import('./consentStories.ts');
-  const moves = await import('./moveStories.ts');
+  const stories = await import('./scenarios.ts');
+  const volumes = await import('./volumeScenarios.ts');
+  const pool = await import('./poolScenarios.ts');
+  const hosts = await import('./hostScenarios.ts');
+  const unattended = await import('./unattendedScenarios.ts');
+  const consent = await import('./consentScenarios.ts');
+  const moves = await import('./moveScenarios.ts');
   const runs = await import('../plan/testing/randomRuns.ts');
   const scripted = await import('../plan/testing/scripted.ts');
   const removals = await import('../plan/testing/removals.ts');

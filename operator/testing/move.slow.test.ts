@@ -4,8 +4,8 @@ import { effort } from '../../base/testing/effort.ts';
 import { MOVE_ANNOTATION, SPARE_LABEL } from '../api/move.ts';
 import { KIND } from '../api/walrusCluster.ts';
 import { ModelAdmin } from './modelAdmin.ts';
-import { MovingCluster, NAME, NEW_POOL, moved, movedSlowly } from './moveStories.ts';
-import { classesOf } from './volumeStories.ts';
+import { MovingCluster, NAME, NEW_POOL, moved, movedSlowly } from './moveScenarios.ts';
+import { classesOf } from './volumeScenarios.ts';
 import { NAMESPACE, World } from './world.ts';
 
 const MINUTE_MS = 60_000;

@@ -23,7 +23,7 @@ import {
   sideBySide,
   troubled,
   undisturbed,
-} from './stories.ts';
+} from './scenarios.ts';
 
 const STORIES_MS_MAX = 300_000;
 const HUNTS_MS_MAX = 900_000;

@@ -10,7 +10,7 @@ import {
   poolUpgraded,
   refilling,
   rolledWhileClosed,
-} from './poolStories.ts';
+} from './poolScenarios.ts';
 import { NAME, PoolTrial } from './poolTrial.ts';
 import type { PoolOptions } from './poolTrial.ts';
 

@@ -7,7 +7,7 @@ import { REPLICAS } from '../plan/testing/records.ts';
 import type { ModelRecords } from '../plan/testing/records.ts';
 import { ModelPool } from './modelPool.ts';
 import type { Replacement } from './modelPool.ts';
-import { check } from './stories.ts';
+import { check } from './scenarios.ts';
 import { NAMESPACE, RESYNC_S, World } from './world.ts';
 import type { OperatorProcess } from './world.ts';
 

@@ -1,7 +1,7 @@
 /** Whole operators that remove nodes, and that replace lost disks. */
 import { expect, test } from '@jest/globals';
 import { effort } from '../../base/testing/effort.ts';
-import { hostLost, scaledIn, shrunk } from './removalStories.ts';
+import { hostLost, scaledIn, shrunk } from './removalScenarios.ts';
 
 const STORY_MS_MAX = 300_000;
 /** An operator is killed after the first write, and after each so many-th from there. */

@@ -1,7 +1,7 @@
 /** Whole operators that give nodes new volumes. */
 import { describe, expect, test } from '@jest/globals';
 import { effort } from '../../base/testing/effort.ts';
-import { FAST, aboutToBeRenewed, changedBack, classesOf, renewed } from './volumeStories.ts';
+import { FAST, aboutToBeRenewed, changedBack, classesOf, renewed } from './volumeScenarios.ts';
 import { NAMESPACE } from './world.ts';
 import type { World } from './world.ts';
 

@@ -1,7 +1,7 @@
 /** Argo CD shows any other reason of Ready as Degraded (helm/argocd-health.yaml). */
 import { expect, jest, test } from '@jest/globals';
-import { onSharedHosts, rolled } from './hostStories.ts';
-import { MovingCluster, NEW_POOL } from './moveStories.ts';
+import { onSharedHosts, rolled } from './hostScenarios.ts';
+import { MovingCluster, NEW_POOL } from './moveScenarios.ts';
 import { NAME, PoolTrial } from './poolTrial.ts';
 import type { World } from './world.ts';
 

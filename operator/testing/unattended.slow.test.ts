@@ -5,7 +5,7 @@ import { testSeeds } from '../../base/testing/seeds.ts';
 import { KubeError } from '../kube/api.ts';
 import { FATES, ModelPlatform } from './modelPlatform.ts';
 import { NAME } from './poolTrial.ts';
-import { UNATTENDED_STORIES, upgradedUnattended } from './unattendedStories.ts';
+import { UNATTENDED_STORIES, upgradedUnattended } from './unattendedScenarios.ts';
 import { NAMESPACE } from './world.ts';
 
 const MINUTE_MS = 60_000;

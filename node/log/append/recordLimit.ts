@@ -1,7 +1,7 @@
 /** Size limits of records. A topic's own limit may be above the node's `maxFrameBytes`. */
 import { WalrusError } from '../../../base/errors.ts';
 import { FRAME_LIMIT_BYTES_MAX, recordSizeAdvice } from '../../../base/net/frameLimit.ts';
-import { REQUEST_OVERHEAD_BYTES } from '../../../protocol/client/recordRoom.ts';
+import { REQUEST_OVERHEAD_BYTES } from '../../../protocol/client/sizeLimits.ts';
 import { settingsOf } from '../../state/queries.ts';
 import type { ServerContext, ServerLimits } from '../../server/serverContext.ts';
 

@@ -5,7 +5,7 @@
  * Invariant (O3): a batch without a producer id goes back only if it is certainly not stored.
  */
 import type { Clock } from '../../../base/system/clock.ts';
-import { hasRoomFor } from '../../../base/scheduling/room.ts';
+import { hasRoomFor } from '../../../base/scheduling/queueCapacity.ts';
 import { KIB, MIB } from '../../../base/units.ts';
 import type { Boot, OrderedAppend, BatchVerdict } from '../../../protocol/peer/forwarding.ts';
 import { spanOf } from '../../../protocol/recordBatch.ts';

@@ -5,7 +5,7 @@ import { FRAME_LIMIT_BYTES_MAX } from '../../../base/net/frameLimit.ts';
 import type { TopicSettings } from '../../../base/configs/topicSettings.ts';
 import type { SegmentId } from '../../../base/units.ts';
 import type { Acks } from '../../../protocol/client/produce.ts';
-import { REQUEST_OVERHEAD_BYTES } from '../../../protocol/client/recordRoom.ts';
+import { REQUEST_OVERHEAD_BYTES } from '../../../protocol/client/sizeLimits.ts';
 import { checkProducedBatch, keyMissing } from '../../../protocol/producedBatch.ts';
 import {
   BATCH_LOG_OVERHEAD_BYTES,

@@ -8,7 +8,7 @@ import {
 } from '../../../base/configs/topicSettings.ts';
 import type { TopicSettingName, TopicSettings } from '../../../base/configs/topicSettings.ts';
 import type { DescribeSettingsResponse } from '../../../protocol/client/describeSettings.ts';
-import { batchRoom, recordRoom } from '../../../protocol/client/recordRoom.ts';
+import { batchRoom, recordRoom } from '../../../protocol/client/sizeLimits.ts';
 import { segmentAgeMaxMs } from '../../segments/lead/rollReason.ts';
 import type { Metadata } from '../../state/types.ts';
 import type { ServerLimits } from '../../server/serverContext.ts';

@@ -13,8 +13,8 @@ import { reachLevel } from '../versionScenarios.ts';
 import type { Machine, SimCluster } from '../simCluster.ts';
 import { metadataLeader, shuffled } from '../stage.ts';
 import { eventually } from '../store/administration.ts';
-import { AILMENTS } from './ailments.ts';
-import type { Ailment, Patient } from './ailments.ts';
+import { AILMENTS } from './hostFaults.ts';
+import type { Ailment, Patient } from './hostFaults.ts';
 import { Application } from './application.ts';
 import { Verdicts, degradedIn } from './verdicts.ts';
 

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import { Registry } from 'prom-client';
-import { SlowedUsers } from './slowedUsers.ts';
+import { SlowedUsers } from './throttledUsers.ts';
 
 test('SlowedUsers names the first hundred users, and adds up the others', async () => {
   const registry = new Registry();

@@ -4,8 +4,8 @@ import { KIND } from '../api/walrusCluster.ts';
 import type { WalrusClusterSpec } from '../api/walrusCluster.ts';
 import type { Asked } from '../kube/testing/fakeApiServer.ts';
 import type { ModelNodes } from '../plan/testing/nodes.ts';
-import { check } from './stories.ts';
-import { aboutToBeRenewed } from './volumeStories.ts';
+import { check } from './scenarios.ts';
+import { aboutToBeRenewed } from './volumeScenarios.ts';
 import { NAMESPACE } from './world.ts';
 import type { World } from './world.ts';
 

@@ -1,6 +1,6 @@
 /** What whole operators do where nodes get other volumes. As in stories.ts. */
 import type { WalrusCluster } from '../api/walrusCluster.ts';
-import { check } from './stories.ts';
+import { check } from './scenarios.ts';
 import { NAMESPACE, World } from './world.ts';
 
 const NAME = 'sea';

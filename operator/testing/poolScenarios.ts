@@ -1,7 +1,7 @@
 /** What whole operators do while a platform replaces their hosts. As in stories.ts. */
 import { NAME, PoolTrial } from './poolTrial.ts';
 import type { PoolOptions } from './poolTrial.ts';
-import { check } from './stories.ts';
+import { check } from './scenarios.ts';
 
 const MINUTE_MS = 60_000;
 

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { hasRoomFor } from './room.ts';
+import { hasRoomFor } from './queueCapacity.ts';
 
 test.each([
   { sizeBytes: 10, usedBytes: 90, takes: true },

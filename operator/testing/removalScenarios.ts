@@ -1,6 +1,6 @@
 /** What whole operators do where nodes go, on purpose or with their hosts. As in stories.ts. */
 import type { ModelNodes } from '../plan/testing/nodes.ts';
-import { check } from './stories.ts';
+import { check } from './scenarios.ts';
 import { NAMESPACE, World } from './world.ts';
 
 const NAME = 'sea';

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { lastWords } from './lastWords.ts';
+import { lastWords } from './exitReason.ts';
 
 test.each([
   ['{"message":"cut', ''],
