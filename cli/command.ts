@@ -49,7 +49,7 @@ export interface Given {
 export type Environment = Readonly<Record<string, string | undefined>>;
 
 /** How to sign in: the options of a client. Without a user, there are none. */
-export type SignIn = Pick<
+export type AuthOptions = Pick<
   ClientOptions,
   'user' | 'password' | 'token' | 'allowPlaintextCredentials'
 >;
@@ -60,7 +60,7 @@ export interface CommandContext extends Given {
   /** null: without TLS. */
   readonly tls: TlsOptions | null;
   /** How it signs in. */
-  readonly signIn: SignIn;
+  readonly auth: AuthOptions;
   readonly output: Output;
   /** Aborted by Ctrl-C or SIGTERM. */
   readonly signal: AbortSignal;

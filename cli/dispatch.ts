@@ -3,7 +3,7 @@ import process from 'node:process';
 import { SOFTWARE_VERSION } from '../base/version.ts';
 import type { Client, TlsOptions } from '../client/index.ts';
 import { loadCommand } from './command.ts';
-import type { Command, CommandContext, Environment, Given, SignIn } from './command.ts';
+import type { Command, CommandContext, Environment, Given, AuthOptions } from './command.ts';
 import { COMMANDS } from './commands.ts';
 import { commandHelp, overview } from './output/help.ts';
 import { EXIT, Output, exitCodeOf } from './output/output.ts';
@@ -17,7 +17,7 @@ import {
 } from './parsing/parse.ts';
 import { setPresentTls, tlsOf } from './parsing/tlsFlags.ts';
 import { UsageError } from './parsing/usageError.ts';
-import { setPresentEnvironment, signInOf } from './parsing/userFlags.ts';
+import { setPresentEnvironment, parseAuthOptions } from './parsing/userFlags.ts';
 import { DEFAULT_ADDRESSES, addressesOf } from './parsing/values.ts';
 
 const VERSION_WORDS = ['--version', '-v', '-V', 'version'];
@@ -32,7 +32,7 @@ export interface DispatchOptions {
   readonly addresses?: readonly string[];
   readonly tls?: TlsOptions | null;
   /** Used if the line names no user. */
-  readonly signIn?: SignIn;
+  readonly auth?: AuthOptions;
   /** That of the prompt. */
   readonly env?: Environment;
   /** Whether the line was typed at the prompt of `walrus repl`. */
@@ -75,7 +75,7 @@ async function run(
   // A line with its own context takes nothing from the prompt.
   const inherited = given.flags.has('context') ? { isAtPrompt } : options;
   const env = await environmentFor(command, given, inherited);
-  const { addresses, tls, signIn } = contactOf(given, env, inherited);
+  const { addresses, tls, auth } = contactOf(given, env, inherited);
   setPresentTls(tls);
   setPresentEnvironment(env);
   // Concurrent calls share one client: another would stay open, and keep the process from ending.
@@ -84,7 +84,7 @@ async function run(
     ...given,
     addresses,
     tls,
-    signIn,
+    auth,
     output: options.output,
     signal: options.signal,
     isAtPrompt,
@@ -92,7 +92,7 @@ async function run(
     runLine(line, signal, ask) {
       // The prompt owns standard input, so questions go through it.
       const streams = { ...options.streams, ask: options.streams.ask && ask };
-      const contact = { env, addresses, tls, signIn };
+      const contact = { env, addresses, tls, auth };
       return dispatch(line, { ...options, ...contact, streams, signal, isAtPrompt: true });
     },
     client: () =>
@@ -117,8 +117,8 @@ async function run(
 async function connected({
   addresses: given,
   tls,
-  signIn,
-}: Pick<CommandContext, 'addresses' | 'tls' | 'signIn'>): Promise<Client> {
+  auth,
+}: Pick<CommandContext, 'addresses' | 'tls' | 'auth'>): Promise<Client> {
   const { connect } = await import('../client/index.ts');
   const { firstContactMsFor, firstReachable } = await import('./reachable.ts');
   // Other programs use these ports too (Kafka has 9092), so they get no request unless it is
@@ -127,7 +127,7 @@ async function connected({
   const addresses = usual === undefined ? given : [usual];
   return await connect({
     addresses,
-    ...signIn,
+    ...auth,
     clientName: 'walrus-cli',
     firstContactMs: firstContactMsFor(addresses),
     tls: tls ?? false,
@@ -153,7 +153,7 @@ function contactOf(
   given: Given,
   env: Environment,
   inherited: Partial<DispatchOptions>,
-): Pick<CommandContext, 'addresses' | 'tls' | 'signIn'> {
+): Pick<CommandContext, 'addresses' | 'tls' | 'auth'> {
   const { flags } = given;
   const kept = <T>(value: T | undefined, flag: RegExp): T | undefined =>
     [...flags.keys()].some((name) => flag.test(name)) ? undefined : value;
@@ -161,15 +161,15 @@ function contactOf(
     addresses:
       kept(inherited.addresses, /^addr$/) ?? addressesOf(flags.get('addr'), env['WALRUS_ADDR']),
     tls: kept(inherited.tls, /^tls/) ?? tlsOf(flags, env),
-    signIn:
-      kept(inherited.signIn, /^(user|password-file|token-file)$/) ??
-      signInOf(given, inherited.isAtPrompt === true, env) ??
+    auth:
+      kept(inherited.auth, /^(user|password-file|token-file)$/) ??
+      parseAuthOptions(given, inherited.isAtPrompt === true, env) ??
       {},
   };
   if (
-    contact.signIn.token !== undefined &&
+    contact.auth.token !== undefined &&
     contact.tls === null &&
-    contact.signIn.allowPlaintextCredentials !== true
+    contact.auth.allowPlaintextCredentials !== true
   )
     throw new UsageError('A token needs TLS: give --tls or --tls-ca-file');
   return contact;

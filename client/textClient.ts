@@ -69,7 +69,7 @@ export class TextClient {
     this.#stream = world.network.connect(address, {
       onOpen: () => {
         if (credentials === undefined) this.#sendUnsent();
-        else void this.#signIn(world, credentials);
+        else void this.#authenticate(world, credentials);
       },
       onData: (chunk) => {
         const problem = this.#decoder.push(chunk);
@@ -85,7 +85,7 @@ export class TextClient {
     this.#unsent = null;
   }
 
-  async #signIn(world: ClientWorld, credentials: Credentials): Promise<void> {
+  async #authenticate(world: ClientWorld, credentials: Credentials): Promise<void> {
     try {
       if ('user' in credentials && credentials.user.includes(' ')) {
         const message = 'The text protocol does not support user names with spaces';

@@ -153,9 +153,9 @@ export class WalrusNode {
     transport.setMembership?.({
       clusterId: () => this.#peerId,
       standing: () => this.#generationWatch.standing(),
-      onMismatch: (stranger) => {
-        this.seeding.meet(stranger.clusterId);
-        this.#generationWatch.meet(stranger);
+      onMismatch: (peer) => {
+        this.seeding.meet(peer.clusterId);
+        this.#generationWatch.meet(peer);
       },
     });
     const parts = (): NodeParts | null => this.#parts;
@@ -232,7 +232,7 @@ export class WalrusNode {
     const worldWithPause = { ...this.#world, pause: (ms: number) => this.#entry.pause(ms) };
     if (isCreator) await restoreIfNew(this.#options, this.#founding, worldWithPause);
     this.#throwIfStopped(); // otherwise, a disk would be opened that nobody closes
-    this.#world.transport.dropStrangers?.();
+    this.#world.transport.dropForeignPeers?.();
     const parts = this.#open(isCreator);
     this.#parts = parts;
     // Old metadata would bring back replicas whose deletion this disk has already confirmed.
@@ -501,7 +501,7 @@ export class WalrusNode {
       raft,
       join,
       ownAddress: addresses.peer,
-      patienceMs: timing.electionTicks * timing.raftTickMs,
+      waitForAllMs: timing.electionTicks * timing.raftTickMs,
       onRefused: (error) => this.#refused(error),
     });
     const parts = { ...services, ...upkeep, admission, quorum: watchQuorum(raft, world) };

@@ -41,7 +41,7 @@ export interface FrameDecoderOptions {
   /** A frame of up to this size gets all its memory at once, because its sender is trusted. */
   readonly trustedBytes?: number;
   /** While true, a buffer is at most twice what has arrived. */
-  readonly isThrifty?: () => boolean;
+  readonly isMemoryScarce?: () => boolean;
   /** Provides the buffers for large frames, so that no frame is ever `isOwned`. */
   readonly pool?: BufferPool;
   /**
@@ -107,7 +107,7 @@ export class FrameDecoder {
   }
 
   /** Where the rest of a large frame goes. A chunk that is read into it is not copied. */
-  get room(): Uint8Array | null {
+  get receiveBuffer(): Uint8Array | null {
     const end = Math.min(this.#buffer.length, this.#header >>> 0);
     if (this.#collected === 0 || end - this.#collected < KEPT_BUFFER_BYTES) return null;
     return this.#buffer.subarray(this.#collected, end);
@@ -183,7 +183,7 @@ export class FrameDecoder {
     const needed = this.#collected + part.length;
     if (this.#buffer.length < needed) {
       const isTrusted = length <= (this.#options.trustedBytes ?? 0);
-      if (this.#options.isThrifty?.() === true)
+      if (this.#options.isMemoryScarce?.() === true)
         this.#grow(Math.min(length, Math.max(needed, 2 * this.#collected)));
       else this.#grow(capacityFor(length, isTrusted ? length : needed));
     }

@@ -161,7 +161,7 @@ export class ProducerPipeline<Batch, Outcome> {
   }
 
   /** Whether a batch added now would be sent at once, whatever the windows of the others are. */
-  get hasRoom(): boolean {
+  get hasCapacity(): boolean {
     return this.#state === 'Flowing' && this.#queue.length < this.#options.windowMax;
   }
 

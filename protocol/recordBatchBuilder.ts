@@ -160,7 +160,7 @@ export class RecordBatchBuilder {
     const delta = this.#lastDelta | 0;
     if (timestampMs !== this.#lastTimestampMs || delta < 0 || delta >= TWO_BYTES_END) return from;
     const bytes = this.#bytes;
-    const room = (bytes.length - SHORT_OVERHEAD_BYTES) | 0;
+    const limit = (bytes.length - SHORT_OVERHEAD_BYTES) | 0;
     const fixedBytes = 3 + smallSize(delta);
     let count = this.#count | 0;
     let at = this.#length | 0;
@@ -169,7 +169,7 @@ export class RecordBatchBuilder {
       const value = values[index] as Uint8Array;
       const { length } = value;
       if (length + SHORT_OVERHEAD_BYTES > TWO_BYTES_END || count >= TWO_BYTES_END) break;
-      if (at + length > room) break;
+      if (at + length > limit) break;
       at = writeSmall(bytes, at, fixedBytes + smallSize(count) + smallSize(length) + length);
       bytes[at] = 0; // attributes
       at = writeSmall(bytes, writeSmall(bytes, at + 1, delta), count);

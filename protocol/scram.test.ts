@@ -23,7 +23,7 @@ const MECHANISMS = Object.keys(SCRAM_MECHANISMS) as ScramMechanism[];
 const VERIFIER_SALT = { salt: encodeUtf8('0123456789abcdef'), iterations: 4096 };
 
 /** Both sides, from the first message to the last. */
-function signIn(mechanism: ScramMechanism, password: string, verifier: ScramVerifier) {
+function authenticate(mechanism: ScramMechanism, password: string, verifier: ScramVerifier) {
   const mine = startScram('ann', 'clientNonce');
   const server = challenge(mechanism, readScramStart(mine.message), verifier, 'serverNonce');
   const proof = provePassword(math, mechanism, { start: mine, password }, server.message);
@@ -73,16 +73,16 @@ describe.each(MECHANISMS)('%s', (mechanism) => {
 
   test('accepts the password, and no other', () => {
     const accepted = { isAccepted: true, isServerProven: true };
-    expect(signIn(mechanism, 'päss=word,', verifier)).toEqual(accepted);
-    expect(signIn(mechanism, 'päss=word', verifier).isAccepted).toBe(false);
-    expect(signIn(mechanism, '', verifier).isAccepted).toBe(false);
+    expect(authenticate(mechanism, 'päss=word,', verifier)).toEqual(accepted);
+    expect(authenticate(mechanism, 'päss=word', verifier).isAccepted).toBe(false);
+    expect(authenticate(mechanism, '', verifier).isAccepted).toBe(false);
     expect(isPassword(math, mechanism, 'päss=word,', verifier)).toBe(true);
     expect(isPassword(math, mechanism, 'pass=word,', verifier)).toBe(false);
   });
 
   test('a server that does not know the verifier is not trusted', () => {
     const stolen = { ...verifier, serverKey: new Uint8Array(verifier.serverKey.length) };
-    expect(signIn(mechanism, 'päss=word,', stolen)).toEqual({
+    expect(authenticate(mechanism, 'päss=word,', stolen)).toEqual({
       isAccepted: true,
       isServerProven: false,
     });
@@ -97,7 +97,7 @@ describe.each(MECHANISMS)('%s', (mechanism) => {
     const shape = (of: ScramVerifier) =>
       Object.values(of).map((v: number | Uint8Array) => (typeof v === 'number' ? v : v.length));
     expect(shape(decoy)).toEqual(shape(verifier));
-    expect(signIn(mechanism, 'päss=word,', decoy).isAccepted).toBe(false);
+    expect(authenticate(mechanism, 'päss=word,', decoy).isAccepted).toBe(false);
   });
 });
 

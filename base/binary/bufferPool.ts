@@ -32,7 +32,7 @@ const SMALL_CLASS_BYTES = [1, 2, 4, 8, 16, 32].map((size) => size * KIB);
 const SMALL_CLASS_SHARE = 1 / 16;
 /** Rounding up less than this would multiply the memory of a backlog. */
 const SMALL_BYTES_MIN = 256;
-const SPOILT = 0xdb;
+const POISON = 0xdb;
 
 /** Gives a buffer of at least a size. */
 export interface BufferSource {
@@ -91,7 +91,7 @@ export class BufferPool implements BufferSource {
   give(buffer: Uint8Array<ArrayBuffer>): void {
     const { length } = buffer;
     const { spoils, maxFreeBytes } = this.#options;
-    if (spoils === true) buffer.fill(SPOILT);
+    if (spoils === true) buffer.fill(POISON);
     const isSmall = length <= POOLED_BYTES_MIN;
     const index = (isSmall ? SMALL_CLASS_BYTES : CLASS_BYTES).indexOf(length);
     const free = index < 0 ? undefined : (isSmall ? this.#freeSmall : this.#free)[index];

@@ -10,7 +10,7 @@ import type { Clock, Timer } from '../system/clock.ts';
  * How long to wait for an answer while an earlier one is known. An election may wait for two new
  * connections in a row, and a writer for two more.
  */
-const PATIENCE_MS = 50;
+const LOOKUP_WAIT_MS = 50;
 /** How many hosts are remembered. */
 const HOSTS_MAX = 1024;
 /** The name does not exist (any more): what is remembered of it is wrong, too. */
@@ -71,7 +71,7 @@ export class HostAddresses {
     const nowMs = this.#clock.monotonicMs();
     const isAsked = host.askedAtMs !== null;
     host.askedAtMs ??= nowMs;
-    const restMs = Math.max(0, host.askedAtMs + PATIENCE_MS - nowMs);
+    const restMs = Math.max(0, host.askedAtMs + LOOKUP_WAIT_MS - nowMs);
     const giveKnown = (): void => {
       host.waiting.delete(done);
       host.guessing.push(onMoved);

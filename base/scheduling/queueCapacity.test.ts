@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { hasRoomFor } from './queueCapacity.ts';
+import { hasCapacityFor } from './queueCapacity.ts';
 
 test.each([
   { sizeBytes: 10, usedBytes: 90, takes: true },
@@ -8,5 +8,5 @@ test.each([
   { sizeBytes: 1000, usedBytes: 50, takes: true },
   { sizeBytes: 1000, usedBytes: 51, takes: false },
 ])('a queue of 100 bytes with $usedBytes used accepts $sizeBytes: $takes', (each) => {
-  expect(hasRoomFor(each.sizeBytes, each.usedBytes, 100)).toBe(each.takes);
+  expect(hasCapacityFor(each.sizeBytes, each.usedBytes, 100)).toBe(each.takes);
 });

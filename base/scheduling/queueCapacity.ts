@@ -3,6 +3,6 @@
  * while at least half of the queue is free. So small items can never keep a large one out
  * permanently, and the queue never holds more than its limit and one item.
  */
-export function hasRoomFor(sizeBytes: number, usedBytes: number, limitBytes: number): boolean {
+export function hasCapacityFor(sizeBytes: number, usedBytes: number, limitBytes: number): boolean {
   return usedBytes + sizeBytes <= limitBytes || usedBytes <= limitBytes / 2;
 }

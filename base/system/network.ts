@@ -14,7 +14,7 @@ export interface StreamHandlers {
    * Where the owner wants the next bytes, which saves it a copy; null for anywhere. A stream may
    * ask after each `onData`. The next chunk is then the beginning of that memory.
    */
-  room?(): Uint8Array | null;
+  receiveBuffer?(): Uint8Array | null;
   /** The most that the owner wants in the next chunk. A stream may ask after each `onData`. */
   readBytesMax?(): number;
   /** The queue of unsent bytes has become empty. */
@@ -115,7 +115,7 @@ export interface PeerTransport {
   /** Sets the id for handshakes, and who hears of peers with another one. */
   setMembership?(membership: PeerMembership): void;
   /** Closes incoming connections whose handshake would fail now that the id has changed. */
-  dropStrangers?(): void;
+  dropForeignPeers?(): void;
   /**
    * Sends a message to the node at a peer address. It is silently dropped if the peer's queue is
    * full or nobody answers. From now on, the transport owns `parts`.
@@ -155,7 +155,7 @@ export interface PeerMembership {
   /** What a peer is told when its handshake is rejected. */
   standing(): GenerationStanding;
   /** Called when a handshake was rejected, by either side. */
-  onMismatch(stranger: Stranger): void;
+  onMismatch(peer: ForeignPeer): void;
 }
 
 /** How well a node's generation of its cluster works (node/peers/rivalry.ts). */
@@ -167,7 +167,7 @@ export interface GenerationStanding {
 }
 
 /** A peer with another cluster id or generation. */
-export interface Stranger {
+export interface ForeignPeer {
   readonly clusterId: string;
   readonly address: string;
   /** null if it was the one that connected. */

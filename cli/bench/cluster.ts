@@ -15,14 +15,14 @@ const DELETE_MS_MAX = 5000;
 
 /** Runs `work` with independent clients, and ends them afterwards. */
 export async function withClients<T>(
-  { addresses: given, tls, signIn }: CommandContext,
+  { addresses: given, tls, auth }: CommandContext,
   count: number,
   work: (clients: readonly Client[]) => Promise<T>,
 ): Promise<T> {
   // Other programs use the default ports too, so only one of these gets requests.
   const usual = given === DEFAULT_ADDRESSES ? await firstReachable(given) : undefined;
   const addresses = usual === undefined ? given : [usual];
-  const options = { addresses, ...signIn, clientName: 'walrus-bench', tls: tls ?? false };
+  const options = { addresses, ...auth, clientName: 'walrus-bench', tls: tls ?? false };
   const clients = await Promise.all(Array.from({ length: count }, () => connect(options)));
   try {
     return await work(clients);

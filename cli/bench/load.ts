@@ -199,8 +199,8 @@ export class Load {
       } else {
         const dueCount = 1 + Math.floor((untilMs - dueMs) / this.#dueMs(step));
         const count = Math.min(dueCount, this.#stride - sinceTimed, (end - lane.next) / step);
-        const room = this.#send(lane, count);
-        if (room !== undefined) await room;
+        const backpressure = this.#send(lane, count);
+        if (backpressure !== undefined) await backpressure;
       }
     }
     await this.#yield();

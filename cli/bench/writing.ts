@@ -61,16 +61,16 @@ export function write(context: CommandContext, writing: Writing): Promise<Writte
     if (connections === null) return null;
 
     const limitBytes = maxBytes ?? WRITTEN_BYTES_DEFAULT;
-    let room = Math.max(1, Math.floor(limitBytes / (recordBytes + RECORD_OVERHEAD_BYTES)));
+    let remaining = Math.max(1, Math.floor(limitBytes / (recordBytes + RECORD_OVERHEAD_BYTES)));
     const wanted = records ?? Infinity;
-    const recordsMax = Math.min(Math.floor(room * WARM_UP_SHARE), wanted);
+    const recordsMax = Math.min(Math.floor(remaining * WARM_UP_SHARE), wanted);
     const warmUpRecords = await warmUp(context, { clients, connections }, writing, recordsMax);
-    room -= warmUpRecords;
+    remaining -= warmUpRecords;
     if (context.signal.aborted) return null;
-    if (maxBytes === null && records !== null) room = records;
-    const limits = { durationMs, recordsMax: Math.min(room, wanted) };
+    if (maxBytes === null && records !== null) remaining = records;
+    const limits = { durationMs, recordsMax: Math.min(remaining, wanted) };
     const result = await runLoad(context, connections, writing, limits);
-    if (result.records === room && room < wanted) {
+    if (result.records === remaining && remaining < wanted) {
       context.output.warn(
         `ended early, at the limit of ${sizeText(limitBytes)}: raise --max-bytes for a longer run`,
       );

@@ -113,7 +113,7 @@ export const dev: CommandBody = {
       choosePorts: () => choosePorts(count, basePort, (note) => output.note(note)),
       dataDir: textOf(context, 'data-dir') ?? '.walrus',
       isFresh: isGiven(context, 'fresh'),
-      clientOptions: { ...context.signIn, tls: context.tls ?? false },
+      clientOptions: { ...context.auth, tls: context.tls ?? false },
       nodeFlags,
       topics,
       output,

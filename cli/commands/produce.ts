@@ -286,8 +286,8 @@ async function sendRecords(sending: Sending): Promise<void> {
   for await (const chunk of watchedChunks(sending, cutter)) {
     cutter.push(chunk);
     while (cutter.next()) {
-      const room = send();
-      if (room !== undefined) await room;
+      const backpressure = send();
+      if (backpressure !== undefined) await backpressure;
     }
   }
   if (context.signal.aborted) return; // the rest may be the beginning of a record only

@@ -16,7 +16,7 @@ const TOPIC = { name: 'TOPIC', description: 'the topic' };
  * effect twice.
  */
 async function ask(context: CommandContext, request: TextRequest): Promise<TextReply> {
-  const { addresses, tls, signIn } = context;
+  const { addresses, tls, auth } = context;
   const address = addresses.length === 1 ? addresses[0] : await firstReachable(addresses);
   if (address === undefined) {
     const message = `None of the nodes can be reached: ${addresses.join(', ')}`;
@@ -24,7 +24,7 @@ async function ask(context: CommandContext, request: TextRequest): Promise<TextR
       details: { addresses: addresses.join(', ') },
     });
   }
-  const connection = connectText(address, { ...signIn, tls: tls ?? false });
+  const connection = connectText(address, { ...auth, tls: tls ?? false });
   try {
     return await connection.send(request);
   } finally {

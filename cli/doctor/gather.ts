@@ -275,7 +275,7 @@ function addressesOf(node: Addresses): Addresses {
   return { nodeId, peerAddress, clientAddress, httpAddress, version };
 }
 
-function patienceWith({ isAlive, status }: KnownNode): { signal?: AbortSignal } {
+function timeoutFor({ isAlive, status }: KnownNode): { signal?: AbortSignal } {
   const isUnwell = isAlive === false || status?.degraded !== undefined;
   return isUnwell ? { signal: AbortSignal.timeout(STRAGGLER_MS_MAX) } : {};
 }
@@ -284,8 +284,8 @@ function patienceWith({ isAlive, status }: KnownNode): { signal?: AbortSignal } 
 async function lookAt(node: KnownNode, clusterId: string): Promise<NodeFacts> {
   const startMs = Date.now();
   const [isOpen, { value }] = await Promise.all([
-    isReachable(node.clientAddress, patienceWith(node)),
-    attempt(() => askForTime(node.httpAddress, 'GET', '/node', patienceWith(node))),
+    isReachable(node.clientAddress, timeoutFor(node)),
+    attempt(() => askForTime(node.httpAddress, 'GET', '/node', timeoutFor(node))),
   ]);
   const own = value?.answer as NodeStatus | undefined;
   // At an address that several hosts have, such as 127.0.0.1, another node may answer.

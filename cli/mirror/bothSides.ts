@@ -13,7 +13,7 @@ export async function withBothSides<T>(
   context: CommandContext,
   work: (sides: Sides) => Promise<T>,
 ): Promise<T> {
-  const { addresses, flags, signIn, tls } = context;
+  const { addresses, flags, auth, tls } = context;
   const selection = selectionFrom(flags);
   const source = openSource(flags, context);
   await rejectKafkaDestination(context);
@@ -23,7 +23,7 @@ export async function withBothSides<T>(
   const contacts = usual === undefined ? addresses : [usual];
   const destination = new Destination(world, {
     addresses: contacts,
-    ...signIn,
+    ...auth,
     tls: tls ?? false,
     clientName: 'walrus-mirror',
     firstContactMs: firstContactMsFor(contacts),

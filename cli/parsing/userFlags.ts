@@ -1,6 +1,6 @@
 /** The flags with which every command signs in. What reads the password is loaded when needed. */
 import process from 'node:process';
-import type { Environment, FlagSpec, Given, SignIn } from '../command.ts';
+import type { Environment, FlagSpec, Given, AuthOptions } from '../command.ts';
 import { isGiven, textOf } from '../command.ts';
 import { UsageError } from './usageError.ts';
 
@@ -34,7 +34,11 @@ export const USER_FLAGS: Readonly<Record<string, FlagSpec>> = {
  * @returns null if no user or token is named.
  * @throws {UsageError} for a password without a user.
  */
-export function signInOf(given: Given, isAtPrompt: boolean, env: Environment): SignIn | null {
+export function parseAuthOptions(
+  given: Given,
+  isAtPrompt: boolean,
+  env: Environment,
+): AuthOptions | null {
   const token = tokenOf(given, env);
   const consent = isGiven(given, 'allow-plaintext-credentials') && {
     allowPlaintextCredentials: true,
@@ -55,7 +59,7 @@ export function signInOf(given: Given, isAtPrompt: boolean, env: Environment): S
 }
 
 /** Flags take precedence over variables, and among variables a user does. */
-function tokenOf(given: Given, env: Environment): SignIn['token'] {
+function tokenOf(given: Given, env: Environment): AuthOptions['token'] {
   const file = textOf(given, 'token-file');
   const hasUser = ['user', 'password-file'].some((flag) => given.flags.has(flag));
   if (file !== undefined) {

@@ -53,7 +53,7 @@ interface UncheckedBatch extends FetchedBatch {
 
 interface Settings extends FetchSettings {
   /** Records of paused partitions fill the buffer that others need. */
-  onCrowded(): void;
+  onBufferFull(): void;
 }
 
 export class FetchAhead {
@@ -78,7 +78,7 @@ export class FetchAhead {
     this.#options = options;
     this.#partitions = partitions;
     this.#routes = new ReadRoutes(context, options.zone ?? '', () => this.changed());
-    this.#pipeline = new FetchPipeline(context, options, () => this.#roomBytes());
+    this.#pipeline = new FetchPipeline(context, options, () => this.#freeBytes());
   }
 
   /**
@@ -94,7 +94,7 @@ export class FetchAhead {
         continue;
       }
       if (this.#isFinished()) return null;
-      if (this.#roomBytes() <= 0) this.#options.onCrowded();
+      if (this.#freeBytes() <= 0) this.#options.onBufferFull();
       this.#fetchMore();
       await new Promise<void>((resolve) => {
         this.#wake = resolve;
@@ -132,7 +132,7 @@ export class FetchAhead {
 
   /** As `changed`, but no partition waits behind a long poll. */
   fetchNow(): void {
-    for (const each of this.#roomBytes() > 0 ? this.#partitions : []) {
+    for (const each of this.#freeBytes() > 0 ? this.#partitions : []) {
       if (this.#isDue(each)) this.#pending.abandon(this.#routeOf(each));
     }
     this.changed();
@@ -224,14 +224,14 @@ export class FetchAhead {
   }
 
   /** How much more may be fetched now. */
-  #roomBytes(): number {
+  #freeBytes(): number {
     if (this.#isStopped || this.#error !== null) return 0;
     return this.#options.maxBufferedBytes - this.#bufferedBytes;
   }
 
   /** Asks every node that leads a partition without a pending fetch, as long as there is room. */
   #fetchMore(): void {
-    if (this.#roomBytes() <= 0) return;
+    if (this.#freeBytes() <= 0) return;
     const byRoute = new Map<string, ReadPartition[]>();
     for (const partition of this.#partitions) {
       if (!this.#isDue(partition)) continue;

@@ -42,22 +42,22 @@ export class FetchPipeline {
   readonly #pool: ConnectionPool;
   readonly #clock: Clock;
   readonly #options: FetchSettings;
-  readonly #roomBytes: () => number;
+  readonly #freeBytes: () => number;
   /** By the address of the node. */
   readonly #early = new Map<string, SentFetch>();
   /** How fast the last response of each node arrived that came in pieces. */
   readonly #bytesPerMs = new Map<string, number>();
 
-  /** @param roomBytes - How much more the consumer may buffer now. */
+  /** @param freeBytes - How much more the consumer may buffer now. */
   constructor(
     { pool, world }: Pick<SenderContext, 'pool' | 'world'>,
     options: FetchSettings,
-    roomBytes: () => number,
+    freeBytes: () => number,
   ) {
     this.#pool = pool;
     this.#clock = world.clock;
     this.#options = options;
-    this.#roomBytes = roomBytes;
+    this.#freeBytes = freeBytes;
   }
 
   /** Asks a node for the records from each partition's `fetchOffset`. */
@@ -120,7 +120,7 @@ export class FetchPipeline {
   #continue(route: string, { wanted: before, isAsked, head }: SentFetch): void {
     if (!isAsked || head === null || this.#pool.isClosed) return;
     const quickBytes = (this.#bytesPerMs.get(route) ?? 0) * ARRIVAL_MS_MAX;
-    if (bytesOf(head) >= Math.min(quickBytes, this.#roomBytes())) return;
+    if (bytesOf(head) >= Math.min(quickBytes, this.#freeBytes())) return;
     const wanted: Wanted[] = [];
     let hasMore = false;
     for (const [index, { nextOffset: offset, committedOffset }] of head.entries()) {

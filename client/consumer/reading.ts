@@ -76,7 +76,7 @@ export class Reading {
     this.#options = options;
     this.ahead = new FetchAhead(
       context,
-      { ...options, onCrowded: () => this.#evictPaused() },
+      { ...options, onBufferFull: () => this.#evictPaused() },
       this.#partitions,
     );
   }

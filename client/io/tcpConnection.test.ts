@@ -41,9 +41,9 @@ test.each([false, true])('large frames are read into their own memory; TLS: %j',
       onClose,
       onOpen: () => undefined,
       onDrain: () => undefined,
-      room: () => decoder.room,
+      receiveBuffer: () => decoder.receiveBuffer,
       onData: (chunk) => {
-        if (chunk.buffer === decoder.room?.buffer) inPlaceBytes += chunk.length;
+        if (chunk.buffer === decoder.receiveBuffer?.buffer) inPlaceBytes += chunk.length;
         decoder.push(chunk);
       },
     });

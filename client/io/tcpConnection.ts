@@ -15,7 +15,7 @@ import { keepFreedMemory } from './freedMemory.ts';
 /** The most bytes in one read, unless the owner has room for more. */
 const READ_BUFFER_BYTES = 256 * KIB;
 /** Responses of this size come from a consumer that has much to read. */
-const LARGE_ROOM_BYTES = 512 * KIB;
+const LARGE_BUFFER_BYTES = 512 * KIB;
 
 export interface ConnectionOptions {
   /** null: without TLS. */
@@ -58,9 +58,9 @@ export class TcpConnection implements ByteStream {
       noDelay: true,
       onread: {
         buffer: (): Uint8Array => {
-          const room = handlers.room?.() ?? own;
-          if (room.length >= LARGE_ROOM_BYTES) keepFreedMemory();
-          return room;
+          const receiveBuffer = handlers.receiveBuffer?.() ?? own;
+          if (receiveBuffer.length >= LARGE_BUFFER_BYTES) keepFreedMemory();
+          return receiveBuffer;
         },
         callback: (length: number, buffer: Uint8Array) => {
           if (!this.#isClosed) handlers.onData(buffer.subarray(0, length));

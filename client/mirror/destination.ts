@@ -31,7 +31,7 @@ import type {
   MirroredTopics,
   StoredGroup,
 } from '../../protocol/client/mirrors.ts';
-import { REQUEST_OVERHEAD_BYTES, batchRoom } from '../../protocol/client/sizeLimits.ts';
+import { REQUEST_OVERHEAD_BYTES, largestBatchBytes } from '../../protocol/client/sizeLimits.ts';
 import { AdminRequests } from '../admin/adminRequests.ts';
 import { settingsOf } from '../clientOptions.ts';
 import type { ClientOptions } from '../clientOptions.ts';
@@ -213,7 +213,8 @@ export class Destination {
   async admitLarge(topic: string, batch: Uint8Array): Promise<void> {
     const { frameRecordBytes } = await this.#call(APIS.DescribeSettings, { topic });
     const frameBytes = frameRecordBytes + REQUEST_OVERHEAD_BYTES;
-    if (batch.length > batchRoom(frameBytes)) throw batchTooLarge(batch, batchRoom(frameBytes));
+    if (batch.length > largestBatchBytes(frameBytes))
+      throw batchTooLarge(batch, largestBatchBytes(frameBytes));
     this.#appends.topicFrameBytes = Math.max(this.#appends.topicFrameBytes, frameBytes);
   }
 

@@ -2,16 +2,19 @@
 import { WalrusError } from '../../base/errors.ts';
 import { FRAME_LIMIT_BYTES_MAX } from '../../base/net/frameLimit.ts';
 import { MIB } from '../../base/units.ts';
-import { REQUEST_OVERHEAD_BYTES, batchRoom } from '../../protocol/client/sizeLimits.ts';
+import { REQUEST_OVERHEAD_BYTES, largestBatchBytes } from '../../protocol/client/sizeLimits.ts';
 import { baseOffsetOf, endOffsetOf } from '../../protocol/recordBatch.ts';
 
 /** The largest batch of a node with default settings, and if `max.message.bytes` allows more. */
-export const DEFAULT_BATCH_BYTES = { usual: batchRoom(MIB), raised: batchRoom(8 * MIB) } as const;
+export const DEFAULT_BATCH_BYTES = {
+  usual: largestBatchBytes(MIB),
+  raised: largestBatchBytes(8 * MIB),
+} as const;
 
 /** For a batch that cannot be split further. */
 export function batchTooLarge(batch: Uint8Array, limitBytes: number): WalrusError {
   const problem = `The batch at offset ${baseOffsetOf(batch)} has ${batch.length} bytes, and this cluster accepts up to ${limitBytes}`;
-  if (batch.length > batchRoom(FRAME_LIMIT_BYTES_MAX))
+  if (batch.length > largestBatchBytes(FRAME_LIMIT_BYTES_MAX))
     return new WalrusError(
       'TOO_LARGE',
       `${problem}. No setting allows that size. ${skipAdvice(batch)}`,

@@ -29,10 +29,10 @@ import {
 import type { HandshakeResponse } from '../../protocol/client/handshake.ts';
 import { CLIENT_MAGIC } from '../../protocol/dialect.ts';
 import { FRAME_HEADER_BYTES, FrameDecoder } from '../../protocol/frame.ts';
-import { signIn } from './credentials.ts';
+import { authenticate } from './credentials.ts';
 import type { Credentials } from './credentials.ts';
 import type { ClientWorld } from '../world.ts';
-import { TokenSignIn, lacksToken } from './tokenAuthenticator.ts';
+import { TokenAuthenticator, lacksToken } from './tokenAuthenticator.ts';
 import { Liveness } from './liveness.ts';
 import type { Watched } from './liveness.ts';
 import type { HeadWatch, RequestOptions } from './requestOptions.ts';
@@ -49,7 +49,7 @@ const IN_FLIGHT_COUNT_MAX = 4096;
 const TIMER_ERROR_MS = 1;
 const CORRELATION_MODULUS = 2 ** 32;
 /** How long a node can keep a request waiting because the user exceeds a limit. */
-export const SLOWED_MS_MAX = 10 * 60_000;
+export const THROTTLED_MS_MAX = 10 * 60_000;
 /**
  * No request has the id 0. A node uses it to say why it ends the connection, or that requests wait
  * because the user exceeds a limit.
@@ -98,7 +98,7 @@ export class Connection {
   #unsent: (() => void)[] = [];
   #node: HandshakeResponse | null = null;
   #error: WalrusError | null = null;
-  #tokenSignIn: TokenSignIn | null = null;
+  #tokenAuthenticator: TokenAuthenticator | null = null;
   readonly #connectTimer: Timer;
   readonly #liveness: Liveness;
   readonly #transfers: Transfers;
@@ -119,7 +119,7 @@ export class Connection {
     this.#stream = world.network.connect(options.address, {
       onOpen: () => this.#handshake(),
       onData: (chunk) => this.#onData(chunk),
-      room: () => this.#decoder.room,
+      receiveBuffer: () => this.#decoder.receiveBuffer,
       onDrain: () => undefined,
       onClose: (error) =>
         this.#fail(isWalrusError(error) ? error : this.#failed('the node closed it', error)),
@@ -208,12 +208,12 @@ export class Connection {
     this.#stream.write(CLIENT_MAGIC.slice());
     this.#send(APIS.Handshake, this.#greeting, {
       timeoutMs,
-      resolve: (node) => this.#signIn(node),
+      resolve: (node) => this.#authenticate(node),
       reject: (error) => this.#fail(error),
     });
   }
 
-  #signIn(node: HandshakeResponse): void {
+  #authenticate(node: HandshakeResponse): void {
     const { credentials, connectTimeoutMs: timeoutMs } = this.#options;
     if (credentials === undefined) {
       this.#onReady(node);
@@ -223,11 +223,15 @@ export class Connection {
       new Promise((resolve, reject) => {
         this.#send(APIS.Authenticate, request, { timeoutMs, resolve, reject });
       });
-    const signedIn =
+    const authenticated =
       'token' in credentials
-        ? (this.#tokenSignIn = new TokenSignIn(this.#world, credentials.token, ask)).run()
-        : signIn(this.#world, credentials, node, ask);
-    signedIn.then(
+        ? (this.#tokenAuthenticator = new TokenAuthenticator(
+            this.#world,
+            credentials.token,
+            ask,
+          )).run()
+        : authenticate(this.#world, credentials, node, ask);
+    authenticated.then(
       () => this.#onReady(node),
       (error: unknown) =>
         this.#fail(
@@ -262,7 +266,7 @@ export class Connection {
   /** Releases up to 0.5.0 lack Ping, but respond to any number of handshakes. */
   #ping(): Promise<unknown> {
     return new Promise((done) => {
-      const options = { timeoutMs: SLOWED_MS_MAX, resolve: done, reject: done };
+      const options = { timeoutMs: THROTTLED_MS_MAX, resolve: done, reject: done };
       const resolve = ({ isUnwell }: { readonly isUnwell: boolean }): void => {
         done(null);
         if (isUnwell) this.#options.onUnwell?.();
@@ -278,7 +282,7 @@ export class Connection {
     return new Connection(this.#world, {
       address: this.address,
       clientName: this.#options.clientName,
-      connectTimeoutMs: SLOWED_MS_MAX,
+      connectTimeoutMs: THROTTLED_MS_MAX,
       // A Service may lead to another node. Then the ping decides, unless an upload delays it.
       onOpen: ({ nodeId }) => {
         if (nodeId === this.#node?.nodeId || this.#waiting.ids().some(isUploading)) onAlive();
@@ -325,7 +329,7 @@ export class Connection {
       return;
     }
     this.#nextCorrelationId = id + 1 < CORRELATION_MODULUS ? id + 1 : FIRST_CORRELATION_ID;
-    const untilMs = this.#world.clock.monotonicMs() + Math.max(timeoutMs, SLOWED_MS_MAX);
+    const untilMs = this.#world.clock.monotonicMs() + Math.max(timeoutMs, THROTTLED_MS_MAX);
     this.#waiting.add(id, {
       api,
       timing: this.#transfers.noteRequest(sizeBytes, timeoutMs),
@@ -462,7 +466,7 @@ export class Connection {
     this.#connectTimer.cancel();
     this.#liveness.stop();
     this.#transfers.stop();
-    this.#tokenSignIn?.stop();
+    this.#tokenAuthenticator?.stop();
     this.#decoder.stop();
     this.#stream.destroy();
     const waiting = this.#waiting.ids().flatMap((id) => this.#waiting.take(id) ?? []);

@@ -27,7 +27,7 @@ interface UserPassword {
  * @param ask - Sends a request.
  * @throws {WalrusError} AUTHENTICATION_FAILED, and what `ask` throws.
  */
-export async function signIn(
+export async function authenticate(
   { scram, random }: ClientWorld,
   { user, password }: UserPassword,
   { apis }: HandshakeResponse,

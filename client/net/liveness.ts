@@ -12,7 +12,7 @@ const TICK_MS = 250;
 const PING_EVERY_MS = 1500;
 const PROBE_AFTER_MS = 2000;
 /** The least time that a ping gets. */
-const PATIENCE_MS_MIN = 3000;
+const PING_TIMEOUT_MS_MIN = 3000;
 
 export interface Watched {
   /** Whether a request waits for its response. */
@@ -40,7 +40,7 @@ export class Liveness {
   constructor(clock: Clock, connectTimeoutMs: number, watched: Watched) {
     this.#clock = clock;
     this.#watched = watched;
-    this.#silentMsMax = PING_EVERY_MS + Math.max(connectTimeoutMs, PATIENCE_MS_MIN);
+    this.#silentMsMax = PING_EVERY_MS + Math.max(connectTimeoutMs, PING_TIMEOUT_MS_MIN);
   }
 
   /** A request has been sent. */

@@ -2,7 +2,7 @@
 import { describe, expect, test } from '@jest/globals';
 import { WalrusError } from '../../base/errors.ts';
 import { APIS } from '../../protocol/client/apis.ts';
-import { SLOWED_MS_MAX } from './connection.ts';
+import { THROTTLED_MS_MAX } from './connection.ts';
 import { FakeCluster } from '../testing/fakeCluster.ts';
 import { bytesOf } from '../testing/records.ts';
 import type { ClientWorld } from '../world.ts';
@@ -46,9 +46,9 @@ test('a throttling node gets more time to respond, up to a limit', async () => {
   const cluster = new FakeCluster(1);
   cluster.onRequest = ({ call }) => (call.name === 'Metadata' ? 'Slowed' : undefined);
   const listing = cluster.client().admin.listTopics();
-  const outcome = cluster.until(listing, 2 * SLOWED_MS_MAX);
+  const outcome = cluster.until(listing, 2 * THROTTLED_MS_MAX);
   await expect(outcome).rejects.toMatchObject({ code: 'TIMED_OUT' });
-  expect(Math.round(cluster.scheduler.nowMs / 1000)).toBe(SLOWED_MS_MAX / 1000);
+  expect(Math.round(cluster.scheduler.nowMs / 1000)).toBe(THROTTLED_MS_MAX / 1000);
   expect(cluster.count('Metadata')).toBe(1);
 });
 

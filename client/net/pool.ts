@@ -10,7 +10,7 @@ import { between, pick } from '../../base/system/random.ts';
 import type { NodeId } from '../../base/units.ts';
 import { APIS } from '../../protocol/client/apis.ts';
 import type { AnyApi, Api } from '../../protocol/client/codec.ts';
-import { Connection, SLOWED_MS_MAX } from './connection.ts';
+import { Connection, THROTTLED_MS_MAX } from './connection.ts';
 import { lacksToken } from './tokenAuthenticator.ts';
 import type { Credentials } from './credentials.ts';
 import type { ClientWorld } from '../world.ts';
@@ -221,7 +221,7 @@ export class ConnectionPool {
           isStrict: options.isStrict === true,
         });
       } catch (error) {
-        if (!isWalrusError(error) || !error.retriable || this.#isHopeless) throw error;
+        if (!isWalrusError(error) || !error.retriable || this.#isRetryUseless) throw error;
         const isSilent = isSilence(error, api, connection);
         failure = this.#toTell(failure, error, isSilent);
         if (!isSilent) isInDoubt ||= leavesDoubt(error);
@@ -276,7 +276,7 @@ export class ConnectionPool {
    * settings are wrong, and nobody should wait for that message. Later, certificates may be renewed
    * in time.
    */
-  get #isHopeless(): boolean {
+  get #isRetryUseless(): boolean {
     if (this.#isClosed) return true;
     return this.#clusterId === null && [...this.#nodes.values()].every((node) => node.isInsecure);
   }
@@ -378,7 +378,7 @@ export class ConnectionPool {
     if (others.length === 0) return;
     const [address] = pick(this.#world.random, others);
     this.to(address)
-      .request(APIS.Ping, {}, SLOWED_MS_MAX)
+      .request(APIS.Ping, {}, THROTTLED_MS_MAX)
       .then(
         ({ isUnwell }) => {
           if (isUnwell) return;

@@ -18,7 +18,7 @@ export type TokenSource = string | (() => string | Promise<string>) | { readonly
 
 type Ask = (request: AuthenticateRequest) => Promise<AuthenticateResponse>;
 
-export class TokenSignIn {
+export class TokenAuthenticator {
   readonly #world: ClientWorld;
   readonly #source: TokenSource;
   readonly #ask: Ask;

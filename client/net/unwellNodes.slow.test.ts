@@ -3,7 +3,7 @@ import { expect, test } from '@jest/globals';
 import { assertDefined } from '../../base/assert.ts';
 import { clientAddressOf } from '../../node/sim/simClients.ts';
 import type { Machine } from '../../node/sim/simCluster.ts';
-import { AILMENTS } from '../../node/sim/unwell/hostFaults.ts';
+import { HOST_FAULTS } from '../../node/sim/unwell/hostFaults.ts';
 import type { Client } from '../client.ts';
 import { SmallCluster } from '../testing/smallCluster.ts';
 
@@ -71,14 +71,14 @@ async function stage(index: number) {
   const round = await small.wait(startUses(small, victim));
   await round();
   await small.run(2000);
-  return { small, round, patient: { cluster, victim, others } };
+  return { small, round, target: { cluster, victim, others } };
 }
 
 test.each([0, 1, 2])(
   'all calls leave silent node %i within 5 s, and then succeed',
   async (index) => {
-    const { round, patient } = await stage(index);
-    patient.victim.process?.pause();
+    const { round, target } = await stage(index);
+    target.victim.process?.pause();
     expect((await round()).filter((ms) => ms > 5500)).toEqual([]);
     expect((await round()).filter((ms) => ms > 1000)).toEqual([]);
   },
@@ -90,9 +90,9 @@ test.each([
   ['mtu', 2],
   ['syncSpikes', 1],
 ])('all calls leave a node with the fault %s (%i), and stay away', async (name, index) => {
-  const { small, round, patient } = await stage(index);
+  const { small, round, target } = await stage(index);
   const startMs = small.nowMs;
-  AILMENTS[name]?.strike(patient);
+  HOST_FAULTS[name]?.inject(target);
   while (small.nowMs - startMs < 25_000) {
     const limitMs = Math.max(1000, startMs + 10_000 - small.nowMs);
     expect((await round()).filter((ms) => ms > limitMs)).toEqual([]);

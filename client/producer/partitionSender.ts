@@ -100,8 +100,8 @@ export interface PartitionSenderOptions {
   settled(batch: OutgoingBatch, error: WalrusError | null, outcome: ProducedBatch | null): void;
   /** As in `ProducerPipelineOptions`. */
   reduce(batch: OutgoingBatch, error: WalrusError): number;
-  /** Something has changed, and there is room (`hasRoom`). */
-  roomMade(): void;
+  /** Something has changed, and there is capacity (`hasCapacity`). */
+  capacityFreed(): void;
 }
 
 export class PartitionSender {
@@ -153,8 +153,8 @@ export class PartitionSender {
   }
 
   /** Whether a new batch would be sent at once. */
-  get hasRoom(): boolean {
-    return this.#held.length === 0 && this.#pipeline.hasRoom;
+  get hasCapacity(): boolean {
+    return this.#held.length === 0 && this.#pipeline.hasCapacity;
   }
 
   add(batch: OutgoingBatch): void {
@@ -245,7 +245,7 @@ export class PartitionSender {
       this.#held = [];
       for (const sending of held) this.#send(sending);
     }
-    this.#tellRoom();
+    this.#notifyCapacity();
   }
 
   #failed(attempt: number, error: WalrusError): void {
@@ -256,14 +256,14 @@ export class PartitionSender {
     this.#held = [];
     for (const sending of held) this.#pipeline.failed(sending.attempt, notSent());
     this.#pipeline.failed(attempt, error);
-    this.#tellRoom();
+    this.#notifyCapacity();
   }
 
   /**
    * Called after everything that may have made room, and last, because it may lead to more batches.
    */
-  #tellRoom(): void {
-    if (!this.#isStopped && this.hasRoom) this.#options.roomMade();
+  #notifyCapacity(): void {
+    if (!this.#isStopped && this.hasCapacity) this.#options.capacityFreed();
   }
 
   #needIdentity(): void {
@@ -279,7 +279,7 @@ export class PartitionSender {
         if (!isWalrusError(error)) throw error;
         if (this.#isStopped) return;
         this.#pipeline.identityFailed(error);
-        this.#tellRoom();
+        this.#notifyCapacity();
       },
     );
   }
@@ -311,7 +311,7 @@ export class PartitionSender {
       isOver = true;
       timer.cancel();
       this.#pipeline.resume();
-      this.#tellRoom();
+      this.#notifyCapacity();
     };
     const timer = world.clock.setTimer(delayMs, resume);
     if (isMoved && this.#failures === 1) this.#whenLeaderIsNew(resume);
@@ -337,7 +337,7 @@ export class PartitionSender {
       const nowMs = clock.monotonicMs();
       this.#pipeline.expire((batch) => batch.deadlineMs <= nowMs);
       this.#followLeader();
-      this.#tellRoom();
+      this.#notifyCapacity();
       if (!this.#pipeline.isIdle) this.#watch();
     });
   }

@@ -676,22 +676,22 @@ describe('memory', () => {
     const { cluster, producer } = await started({ maxBufferedBytes });
     cluster.onRequest = ({ call }) =>
       call.name === 'Produce' ? failure('NOT_ENOUGH_REPLICAS') : undefined;
-    let room: Promise<void> | undefined;
+    let backpressure: Promise<void> | undefined;
     let count = 0;
-    while (room === undefined && count < 1000) {
-      room = producer.sendValue(bytesOf(String(count)));
+    while (backpressure === undefined && count < 1000) {
+      backpressure = producer.sendValue(bytesOf(String(count)));
       count += 1;
     }
-    expect(room).toBeDefined();
+    expect(backpressure).toBeDefined();
     expect(producer.bufferedBytes).toBeLessThan(maxBufferedBytes + BATCH_BYTES);
-    let hasRoom = false;
-    void room?.then(() => {
-      hasRoom = true;
+    let hasCapacity = false;
+    void backpressure?.then(() => {
+      hasCapacity = true;
     });
     await cluster.run(5000);
-    expect(hasRoom).toBe(false);
+    expect(hasCapacity).toBe(false);
     cluster.onRequest = () => undefined;
-    await cluster.until(room as Promise<void>);
+    await cluster.until(backpressure as Promise<void>);
     await cluster.until(producer.close());
     expect(cluster.log('t').values()).toEqual(numbered(count));
   });

@@ -6,7 +6,7 @@ import { lastingFailure } from '../../base/scheduling/lastingFailure.ts';
 import type { Offset } from '../../base/units.ts';
 import { KIB } from '../../base/units.ts';
 import type { ProducedBatch } from '../../protocol/client/produce.ts';
-import { batchRoom, recordRoom } from '../../protocol/client/sizeLimits.ts';
+import { largestBatchBytes, largestRecordBytes } from '../../protocol/client/sizeLimits.ts';
 import { BATCH_HEADER_BYTES } from '../../protocol/recordBatch.ts';
 import { RecordBatchBuilder } from '../../protocol/recordBatchBuilder.ts';
 import { SpareBuffers } from '../../protocol/spareBuffers.ts';
@@ -78,7 +78,7 @@ export class RecordAccumulator {
     this.#compress = compressorOf(context.world, compression);
     this.#spares = new SpareBuffers(Math.min(SPARES_MAX, Math.ceil(maxBufferedBytes / batchBytes)));
     this.#deliveries = deliveries;
-    this.#topicBatchBytes = batchRoom(options.topicFrameBytes ?? 0);
+    this.#topicBatchBytes = largestBatchBytes(options.topicFrameBytes ?? 0);
     this.#needsKeys = options.needsKeys === true;
     this.#fixed = partition ?? null;
     this.#addLanes(partitionCount);
@@ -94,7 +94,7 @@ export class RecordAccumulator {
 
   /** The largest value that the nodes accept in a record without key and headers, in bytes. */
   get maxValueBytes(): number {
-    return recordRoom(this.#maxBatchBytes);
+    return largestRecordBytes(this.#maxBatchBytes);
   }
 
   /** The most informative failure among the partitions that are retrying. */
@@ -190,7 +190,7 @@ export class RecordAccumulator {
         requestTimeoutMs,
         settled,
         reduce: (batch, error) => this.#reduce(batch, error),
-        roomMade: () => this.#onRoom(lane),
+        capacityFreed: () => this.#onCapacityFreed(lane),
       }),
       waiters: [],
       timer: null,
@@ -315,7 +315,7 @@ export class RecordAccumulator {
   #onLingerExpired(lane: Lane): void {
     lane.isDue = false;
     lane.timer?.cancel();
-    if (lane.sender.hasRoom) this.#seal(lane);
+    if (lane.sender.hasCapacity) this.#seal(lane);
     else this.#hold(lane);
   }
 
@@ -336,7 +336,7 @@ export class RecordAccumulator {
     if (lane.partition === this.#sticky) this.#moveOn();
   }
 
-  #onRoom(lane: Lane): void {
+  #onCapacityFreed(lane: Lane): void {
     if (lane.isHeld) this.#seal(lane);
     else this.#sendIfAwaited(lane);
     if (this.#lanes[this.#sticky]?.isHeld === true) this.#moveOn();
@@ -352,7 +352,7 @@ export class RecordAccumulator {
     const { length } = this.#lanes;
     for (let i = 1; i <= length; i += 1) {
       const lane = this.#lanes[(this.#sticky + i) % length];
-      if (lane?.sender.hasRoom !== true) continue;
+      if (lane?.sender.hasCapacity !== true) continue;
       this.#sticky = lane.partition;
       return true;
     }

@@ -29,9 +29,9 @@ describe('lists of values', () => {
 
   test('go to all partitions, and signal backpressure when the buffer is full', async () => {
     const { cluster, producer } = await started(3);
-    const room = producer.sendValues(numbered(500));
-    expect(room).toBeInstanceOf(Promise);
-    await cluster.until(Promise.all([room, producer.close()]));
+    const backpressure = producer.sendValues(numbered(500));
+    expect(backpressure).toBeInstanceOf(Promise);
+    await cluster.until(Promise.all([backpressure, producer.close()]));
     const logs = [0, 1, 2].map((partition) => cluster.log('t', partition).values());
     expect(Math.min(...logs.map(({ length }) => length))).toBeGreaterThan(100);
     expect(logs.flat().sort()).toEqual(numbered(500).sort());

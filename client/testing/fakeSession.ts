@@ -16,7 +16,7 @@ import { CLIENT_MAGIC } from '../../protocol/dialect.ts';
 import { FrameDecoder } from '../../protocol/frame.ts';
 
 const LATENCY_MS = 1;
-const SLOWED_EVERY_MS = 1000;
+const THROTTLED_EVERY_MS = 1000;
 export const LIMIT_BYTES = 8 * 1024 * 1024;
 
 /**
@@ -169,7 +169,7 @@ export class FakeSession implements ByteStream {
     void Promise.resolve(this.#cluster.serve(node, call)).then((sign) => {
       this.#answer(call, { correlationId: 0 }, sign);
     });
-    this.#cluster.scheduler.schedule(SLOWED_EVERY_MS, () => {
+    this.#cluster.scheduler.schedule(THROTTLED_EVERY_MS, () => {
       if (!this.#isOver) this.#slowDown(node);
     });
   }

@@ -15,8 +15,8 @@ export function numbered(count: number): string[] {
 /** Sends numbered records, `batch` in each batch, waiting as the producer wants it. */
 export async function sendNumbered(producer: Producer, count: number, batch = 1): Promise<void> {
   for (const [index, text] of numbered(count).entries()) {
-    const room = producer.sendValue(bytesOf(text));
-    if (room !== undefined) await room;
+    const backpressure = producer.sendValue(bytesOf(text));
+    if (backpressure !== undefined) await backpressure;
     if (index % batch === batch - 1) void producer.flush().catch(() => undefined);
   }
 }

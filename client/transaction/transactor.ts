@@ -154,8 +154,9 @@ export class Transactor {
         return await attempt(ATTEMPT_MS);
       } catch (error) {
         // The pool gives up early only if no retry can help.
-        const isFutile = this.#context.pool.isClosed || this.#nowMs - startMs < ATTEMPT_MS / 5;
-        if (!isWalrusError(error) || !error.retriable || isFutile || this.#nowMs >= untilMs) {
+        const isRetryUseless =
+          this.#context.pool.isClosed || this.#nowMs - startMs < ATTEMPT_MS / 5;
+        if (!isWalrusError(error) || !error.retriable || isRetryUseless || this.#nowMs >= untilMs) {
           throw error;
         }
       }

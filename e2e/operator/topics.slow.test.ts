@@ -22,7 +22,7 @@ import { UserReconciler } from '../../operator/controller/userReconciler.ts';
 import type { Json, KubeApi } from '../../operator/kube/api.ts';
 import { FakeApiServer } from '../../operator/kube/testing/fakeApiServer.ts';
 import { connectTopics } from '../../operator/observe/topicClient.ts';
-import { canSignIn } from '../../operator/observe/userClient.ts';
+import { canAuthenticate } from '../../operator/observe/userClient.ts';
 import { Cluster } from '../launcher/cluster.ts';
 import { waitFor } from '../../scripts/tools/wait.ts';
 
@@ -95,7 +95,7 @@ interface Said {
   readonly [field: string]: unknown;
 }
 
-const ACCESS = { tls: null, signIn: null };
+const ACCESS = { tls: null, credentials: null };
 
 /** One pass. @returns the status, as far as it is not about times. */
 async function pass(spec: Partial<WalrusTopic['spec']>): Promise<Said> {
@@ -206,8 +206,8 @@ test(
     await waitFor('the cluster takes users', WAIT_MS_MAX, async () => {
       return (await pass(declared())) === 'AsDeclared';
     });
-    const wrong = { ...ACCESS, signIn: { user: 'shop', password: 'wrong' } };
-    expect(await canSignIn(connectTopics, addresses, wrong)).toBe(false);
+    const wrong = { ...ACCESS, credentials: { user: 'shop', password: 'wrong' } };
+    expect(await canAuthenticate(connectTopics, addresses, wrong)).toBe(false);
     const { data } = server.find('Secret', 'ocean', 'sea-user-shop') as unknown as {
       data: { password: string };
     };

@@ -164,12 +164,12 @@ describe('drain', () => {
       const status = await admins.ask(machine, (api) => api.drain());
       expect(status).toMatchObject({ isDraining: true, hasHeir: false });
     }
-    const heir = machines[0]!;
-    await admins.ask(heir, (api) => api.undrain());
+    const successor = machines[0]!;
+    await admins.ask(successor, (api) => api.undrain());
     for (const machine of machines.slice(1)) {
       expect(await admins.drained(machine)).toMatchObject({ isDrained: true });
     }
-    expect(scenario.leader()).toBe(heir);
+    expect(scenario.leader()).toBe(successor);
   });
 
   test('takes the writes of a topic without replicas elsewhere, and says which records stay', async () => {
@@ -254,33 +254,33 @@ describe('a new metadata leader', () => {
   async function changeLeader(admins: Admins): Promise<[Machine, Machine, Machine]> {
     const { cluster } = admins.scenario;
     const leader = admins.scenario.metadataLeader();
-    const [heir, other] = cluster.machines.filter((machine) => machine !== leader);
+    const [successor, other] = cluster.machines.filter((machine) => machine !== leader);
     const { epoch } = await admins.ask(leader, (api) => api.cluster());
-    await admins.ask(leader, (api) => api.moveLeadership({ to: heir!.nodeId, epoch }));
-    await cluster.runUntil(() => heir!.parts!.metadata.isLeader, 1000);
-    return [leader, heir!, other!];
+    await admins.ask(leader, (api) => api.moveLeadership({ to: successor!.nodeId, epoch }));
+    await cluster.runUntil(() => successor!.parts!.metadata.isLeader, 1000);
+    return [leader, successor!, other!];
   }
 
   test.each(['1s', '30s'])(
     'declares no node dead, and rejects no restart, with a session timeout of %s',
     async (sessionTimeout) => {
       const admins = await Admins.start({ sessionTimeout });
-      const [, heir] = await changeLeader(admins);
-      const { leader, nodes, segments } = await admins.ask(heir, (api) => api.cluster());
-      expect(leader).toEqual({ nodeId: heir.nodeId, isFresh: true });
+      const [, successor] = await changeLeader(admins);
+      const { leader, nodes, segments } = await admins.ask(successor, (api) => api.cluster());
+      expect(leader).toEqual({ nodeId: successor.nodeId, isFresh: true });
       expect(nodes.map(({ isAlive }) => isAlive)).toEqual([true, true, true]);
       expect(segments.unavailable).toBe(0);
-      expect(await admins.reasons(heir)).toEqual(['', '', '']);
+      expect(await admins.reasons(successor)).toEqual(['', '', '']);
     },
   );
 
   test('reports a dead node in bounded time', async () => {
     const admins = await Admins.start();
     const { cluster } = admins.scenario;
-    const [leader, heir, other] = await changeLeader(admins);
+    const [leader, successor, other] = await changeLeader(admins);
     cluster.kill(other);
-    cluster.kill(heir);
-    cluster.start(heir);
+    cluster.kill(successor);
+    cluster.start(successor);
     await cluster.runUntil(() => leader.parts!.metadata.isLeader, 10_000);
     const { nodes } = await admins.ask(leader, (api) => api.cluster());
     expect(nodes.find(({ nodeId }) => nodeId === other.nodeId)).toMatchObject({ isAlive: false });
@@ -288,12 +288,12 @@ describe('a new metadata leader', () => {
 
   test('does not allow a restart by treating a node without heartbeats as already down', async () => {
     const admins = await Admins.start({ sessionTimeout: '30s' });
-    const [leader, heir, other] = await changeLeader(admins);
+    const [leader, successor, other] = await changeLeader(admins);
     admins.scenario.cluster.kill(other);
-    const { sessions } = heir.parts!.controller;
+    const { sessions } = successor.parts!.controller;
     jest.spyOn(sessions, 'heard').mockReturnValue(true);
-    sessions.begin(heir.parts!.metadata.state, new Set());
-    expect(await admins.canRestart(heir, leader)).toMatchObject({ reason: 'MetadataQuorum' });
+    sessions.begin(successor.parts!.metadata.state, new Set());
+    expect(await admins.canRestart(successor, leader)).toMatchObject({ reason: 'MetadataQuorum' });
   });
 });
 

@@ -23,7 +23,7 @@ import type { MetadataService } from '../metadata/types.ts';
 import type { PeerRpc } from '../peers/types.ts';
 import type { RaftNode } from '../raft/types.ts';
 import { clusterStatusOf } from '../services/admin/clusterStatus.ts';
-import type { Tiering } from '../backup/storeJobs.ts';
+import type { StoreJobs } from '../backup/storeJobs.ts';
 import { refusal } from '../start/refusal.ts';
 
 export interface LeaderAdminOptions extends ViewSources {
@@ -31,7 +31,7 @@ export interface LeaderAdminOptions extends ViewSources {
   readonly metadata: MetadataService;
   readonly raft: RaftNode;
   readonly controller: Controller;
-  readonly tiering: Pick<Tiering, 'status'>;
+  readonly tiering: Pick<StoreJobs, 'status'>;
 }
 
 /** Answers the requests of other nodes, and of this one, while this node leads the metadata. */

@@ -1,6 +1,6 @@
 /**
  * Decides whether a restored cluster may delete the objects of the clusters that it came from (C5).
- * It never does so in another store, or while such a cluster, or another heir, still writes.
+ * It never does so in another store, or while such a cluster, or another successor, still writes.
  */
 import { encodeUtf8 } from '../../base/binary/bytes.ts';
 import type { StoreReader } from '../../base/system/objectStore.ts';
@@ -93,7 +93,7 @@ async function obstacleTo(
   const adopted = stores.clusterIdOf(lineage);
   const users = new Set([
     ...line.map(({ clusterId }) => clusterId),
-    ...(await heirsOf(store, adopted)),
+    ...(await listSuccessors(store, adopted)),
   ]);
   users.delete(metadata.clusterId);
   // The setting may have come along with another cluster's configuration.
@@ -111,11 +111,11 @@ async function obstacleTo(
   return null;
 }
 
-async function heirsOf(store: StoreReader, ancestor: string): Promise<string[]> {
-  const heirs: string[] = [];
+async function listSuccessors(store: StoreReader, ancestor: string): Promise<string[]> {
+  const successors: string[] = [];
   for (const clusterId of await listClusters(store)) {
     const folder = ancestorsFolder(clusterId);
-    if ((await store.list(folder)).includes(folder + ancestor)) heirs.push(clusterId);
+    if ((await store.list(folder)).includes(folder + ancestor)) successors.push(clusterId);
   }
-  return heirs;
+  return successors;
 }

@@ -110,7 +110,7 @@ export class BackupTerm {
     const point = this.restorable ?? this.#earlier;
     const ledMs = clock.monotonicMs() - this.#sinceMs;
     // The last leader's cuts are not known here, so a failover alone must raise no alarm.
-    const isUnknown = this.restorable === null && ledMs < settings.cutPatienceMs;
+    const isUnknown = this.restorable === null && ledMs < settings.cutWaitMs;
     return { point, ageMs: point === undefined || isUnknown ? ledMs : nowMs - point.atMs };
   }
 
@@ -316,6 +316,6 @@ export class BackupTerm {
       return true;
     }
     this.#incompleteSinceMs ??= clock.monotonicMs();
-    return clock.monotonicMs() - this.#incompleteSinceMs >= settings.cutPatienceMs;
+    return clock.monotonicMs() - this.#incompleteSinceMs >= settings.cutWaitMs;
   }
 }

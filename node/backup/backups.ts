@@ -206,8 +206,8 @@ export class Backups {
       term.isCutting && stores.mayWrite && (term.restorable?.index ?? 0) <= index;
     // While uploads lag, each deletion would wait in vain.
     const { cutIntervalMs } = backupPolicyOf(this.#options);
-    const { cutPatienceMs } = this.#options.settings;
-    if (term.newest(this.#nowMs).ageMs > cutIntervalMs + cutPatienceMs) return null;
+    const { cutWaitMs } = this.#options.settings;
+    if (term.newest(this.#nowMs).ageMs > cutIntervalMs + cutWaitMs) return null;
     term.requestUrgentCut();
     while (isAwaited() && clock.monotonicMs() < deadlineMs) await sleep(clock, CUTS_MS / 4);
     return null;

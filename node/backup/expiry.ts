@@ -11,13 +11,13 @@ const THINNING = [
   { ageMs: DAY_MS, periodMs: HOUR_MS },
 ];
 /** With more backups than this, recent ones are thinned too, and none is exempt. */
-const CROWDED_COUNT = 5000;
-const CROWDED = [...THINNING, { ageMs: HOUR_MS / 4, periodMs: 15_000 }];
+const DENSE_COUNT = 5000;
+const DENSE_THINNING = [...THINNING, { ageMs: HOUR_MS / 4, periodMs: 15_000 }];
 
 export interface BackupExpiry {
   readonly backup: Backup;
   /** The later backup that takes over its tombstones, because an earlier one stays (C2). */
-  readonly heir: Backup | null;
+  readonly successor: Backup | null;
 }
 
 type Kept = Pick<TieringRecord, 'backups' | 'deletedTopics'>;
@@ -29,21 +29,22 @@ export function nextExpiry(kept: Kept, retentionMs: number, nowMs: number): Back
   if (oldest === undefined || finished.length === 0) return null;
   // Its cuts reach up to the next one. And one from the future goes once a later one is old.
   const ends = oldest.folders.length > 0 ? finished : kept.backups;
-  if (ends.some(({ atMs }) => nowMs - atMs >= retentionMs)) return { backup: oldest, heir: null };
+  if (ends.some(({ atMs }) => nowMs - atMs >= retentionMs))
+    return { backup: oldest, successor: null };
   return thinned(kept, nowMs);
 }
 
 function thinned(kept: Kept, nowMs: number): BackupExpiry | null {
   const { backups } = kept;
-  const isCrowded = backups.length > CROWDED_COUNT;
+  const hasTooMany = backups.length > DENSE_COUNT;
   for (const [at, backup] of backups.entries()) {
     const endOf = (periodMs: number): number => (Math.floor(backup.atMs / periodMs) + 1) * periodMs;
-    const rule = (isCrowded ? CROWDED : THINNING).find(
+    const rule = (hasTooMany ? DENSE_THINNING : THINNING).find(
       ({ ageMs, periodMs }) => nowMs - endOf(periodMs) >= ageMs,
     );
-    if (at === 0 || rule === undefined || (!isCrowded && isExempt(kept, at))) continue;
-    const heir = lastBefore(backups, at, endOf(rule.periodMs));
-    if (heir !== null) return { backup, heir };
+    if (at === 0 || rule === undefined || (!hasTooMany && isExempt(kept, at))) continue;
+    const successor = lastBefore(backups, at, endOf(rule.periodMs));
+    if (successor !== null) return { backup, successor };
   }
   return null;
 }

@@ -46,7 +46,7 @@ export class FullStore {
       ({ isExpired, droppedAt }) => isExpired && droppedAt > this.#freedTo && droppedAt <= index,
     );
     if (last === metadata.tiering.backups[0])
-      await settleTombstones(this.#options, { backup: last, heir: null }, nowMs);
+      await settleTombstones(this.#options, { backup: last, successor: null }, nowMs);
     await deleteGarbage(this.#options, garbage, nowMs);
     const tailCount = await this.#deleteTails(last, index, forgetTails);
     this.#freedTo = index;

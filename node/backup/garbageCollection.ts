@@ -34,7 +34,7 @@ export async function collectGarbage(options: CollectorOptions, nowMs: number): 
   const next = (): BackupExpiry | null => {
     const { backupRetentionMs } = backupPolicyOf(options);
     const expiry = nextExpiry(metadata.state.tiering, backupRetentionMs, nowMs);
-    return expiry?.heir === null || stores.isWritable ? expiry : null;
+    return expiry?.successor === null || stores.isWritable ? expiry : null;
   };
   for (const propose = metadata.asLeader(); next() !== null;) {
     const expiry = (await mayCollect(options, nowMs)) ? next() : null;
@@ -43,7 +43,7 @@ export async function collectGarbage(options: CollectorOptions, nowMs: number): 
     await propose({ type: 'ForgetBackup', index: expiry.backup.index });
     logger.log('info', 'deleted a backup', {
       name: pointName(expiry.backup),
-      reason: expiry.heir === null ? 'expired' : 'thinned',
+      reason: expiry.successor === null ? 'expired' : 'thinned',
       ageMs: nowMs - expiry.backup.atMs,
     });
   }
@@ -51,7 +51,7 @@ export async function collectGarbage(options: CollectorOptions, nowMs: number): 
 
 async function deleteBackup(
   options: CollectorOptions,
-  { backup, heir }: BackupExpiry,
+  { backup, successor }: BackupExpiry,
   nowMs: number,
 ): Promise<void> {
   const { stores } = options;
@@ -65,7 +65,7 @@ async function deleteBackup(
     'The newest backup stays',
   );
   assert(
-    heir === null ? backup === backups[0] : heir.index > backup.index,
+    successor === null ? backup === backups[0] : successor.index > backup.index,
     'Tombstones outlast every earlier backup',
   );
   const needed = new Set(others.flatMap(({ folders }) => folders));
@@ -77,13 +77,13 @@ async function deleteBackup(
     ...unneeded.map((each) => tailsFolder(clusterId, each)),
   ])
     await stores.delete(stores.own, await stores.list(stores.own, folder));
-  await settleTombstones(options, { backup, heir }, nowMs);
+  await settleTombstones(options, { backup, successor }, nowMs);
 }
 
-/** Carries out a backup's tombstones, or hands them to its heir. */
+/** Carries out a backup's tombstones, or hands them to its successor. */
 export async function settleTombstones(
   options: DeletionOptions,
-  { backup, heir }: BackupExpiry,
+  { backup, successor }: BackupExpiry,
   nowMs: number,
 ): Promise<void> {
   const { stores } = options;
@@ -93,10 +93,10 @@ export async function settleTombstones(
   // The tombstones of an unfinished one have stayed in the metadata, for the next.
   for (const key of backup.isFinished ? keys : []) {
     const garbage = await tombstonesAt(options, key, backup);
-    if (heir === null) await deleteGarbage(options, garbage, nowMs);
+    if (successor === null) await deleteGarbage(options, garbage, nowMs);
     else if (garbage.length > 0)
       await stores.put(
-        backupKeys(clusterId, heir).deferred + key.slice(key.lastIndexOf('/') + 1),
+        backupKeys(clusterId, successor).deferred + key.slice(key.lastIndexOf('/') + 1),
         encodeTombstones(garbage),
       );
   }

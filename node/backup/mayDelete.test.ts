@@ -6,7 +6,7 @@ import { reportOf } from '../testing/tiering/backupFixtures.ts';
 import {
   cloneOf,
   drop,
-  heirOf,
+  startSuccessor,
   original,
   runAll,
   startBeside,
@@ -60,7 +60,7 @@ test('a copy that writes first deletes nothing, and a restore asks which to take
 
 test('an original that returns deletes nothing that its successor has adopted', async () => {
   const { world, topic } = await original();
-  const successor = await heirOf(world, 2, {});
+  const successor = await startSuccessor(world, 2, {});
   const { clusterId } = world.metadata;
   await successor.ask(DECIDE_ON_BACKUPS, { type: 'Adopt', clusterId });
   await drop(world, topic);

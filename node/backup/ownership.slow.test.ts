@@ -9,7 +9,7 @@ import { sourceOf } from '../testing/tiering/backupFixtures.ts';
 import {
   cloneOf,
   drop,
-  heirOf,
+  startSuccessor,
   original,
   runAll,
   startBeside,
@@ -56,7 +56,7 @@ test('an inherited setting adopts nothing from an original that has run since', 
   const second = await world.topic(EVICTED);
   await world.fill(second, 4);
   await world.backUp();
-  const staging = await heirOf(world, 2, { adoptsObjects: true });
+  const staging = await startSuccessor(world, 2, { adoptsObjects: true });
   await runAll(5000, world, staging);
   await drop(staging, topic);
   await staging.run(30_000);
@@ -71,8 +71,8 @@ test('an inherited setting adopts nothing from an original that has run since', 
 
 test('adoption waits for another successor', async () => {
   const { world, topic } = await original();
-  const production = await heirOf(world, 2, {});
-  const staging = await heirOf(world, 3, {});
+  const production = await startSuccessor(world, 2, {});
+  const staging = await startSuccessor(world, 3, {});
   await staging.ask(DECIDE_ON_BACKUPS, { type: 'Adopt', clusterId: world.metadata.clusterId });
   await drop(staging, topic);
   await runAll(30_000, production, staging);

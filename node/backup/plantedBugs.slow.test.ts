@@ -98,9 +98,9 @@ const BUGS: TrialBugs = {
     replace: "'ByBackup'",
     trial: 'a store without marker',
   },
-  HeirIgnored: {
+  OtherSuccessorIgnored: {
     file: `${BACKUP}/adoption.ts`,
-    find: 'heirsOf(store, adopted)',
+    find: 'listSuccessors(store, adopted)',
     replace: '[]',
     trial: 'adoption waits',
   },

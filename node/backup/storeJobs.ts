@@ -42,7 +42,7 @@ export type TieringOptions = RemoteAccess &
   SurveyOptions &
   Omit<BackupsOptions, 'copier' | 'budget' | 'failures'>;
 
-export class Tiering {
+export class StoreJobs {
   readonly #options: TieringOptions;
   readonly #uploader: Uploader;
   readonly #standIns: StandIns;

@@ -34,10 +34,10 @@ export async function transferLeadership(
     !sessions.isStuck(id) &&
     !sessions.health.isDegraded(id);
   const staying = up.filter(({ id }) => isStaying(nodeOf(id)));
-  const heir = wanted === null ? staying[0] : up[0];
-  if (heir !== undefined) {
-    await raft.transferLeadership(heir.id);
-    return nodeOf(heir.id);
+  const successor = wanted === null ? staying[0] : up[0];
+  if (successor !== undefined) {
+    await raft.transferLeadership(successor.id);
+    return nodeOf(successor.id);
   }
   const what = 'Cannot transfer the metadata leadership';
   if (wanted !== null && fit.length === 0) {

@@ -7,7 +7,7 @@ import { Scheduler } from '../sim/scheduler.ts';
 import { SimClock, SimProcess } from '../sim/simProcess.ts';
 import type { IndexedMetadata } from '../state/mutableMetadata.ts';
 import { CONFIG, place, TestCluster } from '../state/testing/fixture.ts';
-import { nextMembershipChange, heirOf } from './membership.ts';
+import { nextMembershipChange, chooseSuccessor } from './membership.ts';
 import { Sessions } from './liveness/sessions.ts';
 
 /** A leader 1 of the voters 1 to 4 and the learner 5. */
@@ -27,15 +27,15 @@ function statusOf(peers: readonly [number, number, boolean][]): RaftStatus {
   };
 }
 
-test('heirOf() picks the live voter with the longest log', () => {
+test('chooseSuccessor() picks the live voter with the longest log', () => {
   const peers: [number, number, boolean][] = [
     [2, 7, true],
     [3, 8, true],
     [4, 9, false],
     [5, 9, true],
   ];
-  expect(heirOf(statusOf(peers))).toBe(idOf(3));
-  expect(heirOf(statusOf(peers.slice(2)))).toBeNull();
+  expect(chooseSuccessor(statusOf(peers))).toBe(idOf(3));
+  expect(chooseSuccessor(statusOf(peers.slice(2)))).toBeNull();
 });
 
 /** Sessions in which these nodes were just heard of. */

@@ -118,8 +118,8 @@ function promotable(status: RaftStatus, nodes: Nodes): MembershipChange | null {
  * first: with only two voters left, the loss of one disk would end the cluster.
  */
 function exchange(status: RaftStatus, nodes: Nodes): MembershipChange | null {
-  const heir = replacement(status, nodes);
-  if (heir !== undefined) return { type: 'PromoteLearner', id: heir.id };
+  const successor = replacement(status, nodes);
+  if (successor !== undefined) return { type: 'PromoteLearner', id: successor.id };
   return betterVoter(status, nodes);
 }
 
@@ -209,7 +209,7 @@ function progressOf(
  * Which server should lead the metadata when this one cannot: the fit voter that is alive and has
  * most of the log; null if there is none.
  */
-export function heirOf(
+export function chooseSuccessor(
   { id, configuration, progress }: RaftStatus,
   isFit: (id: ServerId) => boolean = () => true,
 ): ServerId | null {

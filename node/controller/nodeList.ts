@@ -5,7 +5,7 @@ import type {
   NodeDescription,
 } from '../../protocol/client/describeNodes.ts';
 import { maxSegmentsAt, MAX_SEGMENTS_PER_PARTITION } from '../state/limits.ts';
-import { hasRoomForSegment, unsealedSegmentsOn } from '../state/queries.ts';
+import { canAddSegment, unsealedSegmentsOn } from '../state/queries.ts';
 import type { LeavingNode, Metadata, SegmentRecord } from '../state/types.ts';
 import type { ClusterView, MemberView } from './clusterView.ts';
 import type { Controller } from './controller.ts';
@@ -48,10 +48,10 @@ function departureOf(
   const openCopies = open.length;
   const deletions = metadata.formerByDisk.get(diskId)?.size ?? 0;
   const copies = (metadata.segmentsByDisk.get(diskId)?.size ?? 0) - openCopies - deletions;
-  const { homeless } = departures;
+  const { unplaceable } = departures;
   const problem =
-    homeless > 0
-      ? `no other node can take ${homeless} of the replicas now: each has one already, shares a host with one, is down, or lacks free space`
+    unplaceable > 0
+      ? `no other node can take ${unplaceable} of the replicas now: each has one already, shares a host with one, is down, or lacks free space`
       : copies > 0 && !isAlive
         ? 'the node is down: segments with no other replica cannot move until it returns'
         : segmentLimitProblem(metadata, open);
@@ -61,7 +61,7 @@ function departureOf(
 
 /** An open segment leaves a node by rolling over, which adds a segment. '' if all of them can. */
 function segmentLimitProblem(metadata: Metadata, open: readonly SegmentRecord[]): string {
-  const stuck = open.find(({ topic, partition }) => !hasRoomForSegment(metadata, topic, partition));
+  const stuck = open.find(({ topic, partition }) => !canAddSegment(metadata, topic, partition));
   if (stuck === undefined) return '';
   const why =
     metadata.segments.size >= maxSegmentsAt(metadata)

@@ -171,8 +171,8 @@ export class Connection implements StreamHandlers {
     session.onData(chunk);
   }
 
-  room(): Uint8Array | null {
-    return this.#session?.room?.() ?? null;
+  receiveBuffer(): Uint8Array | null {
+    return this.#session?.receiveBuffer?.() ?? null;
   }
 
   readBytesMax(): number {

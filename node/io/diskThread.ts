@@ -241,7 +241,7 @@ class DiskThread implements DiskQueue {
     this.#startNext();
     if (!isOver) return;
     const result: CommitResult = {
-      error: report.error && revived(report.error),
+      error: report.error && deserializeError(report.error),
       doneCount: commit.first + report.doneCount,
       syncMs: report.syncMs,
     };
@@ -257,7 +257,7 @@ class DiskThread implements DiskQueue {
         operation.elapsedMs =
           (operation.elapsedMs ?? 0) + (this.#table[row * ROW.SIZE + ROW.ELAPSED_MS] ?? 0);
         if ((flags & LACKED_SPACE) !== 0)
-          operation.noSpace = revived(
+          operation.noSpace = deserializeError(
             assertDefined(noSpace, 'A write that lacked space has an error'),
           );
         continue;
@@ -271,6 +271,6 @@ class DiskThread implements DiskQueue {
   }
 }
 
-function revived({ code, message, details }: ClonedError): WalrusError {
+function deserializeError({ code, message, details }: ClonedError): WalrusError {
   return new WalrusError(code, message, { details });
 }

@@ -8,7 +8,7 @@ import type { UserLimitName } from '../../base/access/userLimits.ts';
 import type { ClientProtocol, Metrics, Protocol } from '../metrics/metrics.ts';
 import { BatchedHistogram, batchedCounter } from './batchedMetrics.ts';
 import { RequestMetrics } from './requestMetrics.ts';
-import { SlowedUsers } from './throttledUsers.ts';
+import { ThrottledUsers } from './throttledUsers.ts';
 import { MOVE_REASONS } from '../../base/cluster/balancing.ts';
 
 /**
@@ -87,7 +87,7 @@ export class PrometheusMetrics implements Metrics {
   readonly #scrubbedBytes: Counter;
   readonly #refused: Counter;
   readonly #accessRefusals: Counter<'outcome'>;
-  readonly #slowedUsers: SlowedUsers;
+  readonly #throttledUsers: ThrottledUsers;
   readonly #dropped: Counter;
 
   constructor(registry: Registry) {
@@ -151,7 +151,7 @@ export class PrometheusMetrics implements Metrics {
       'Requests denied by ACLs, by outcome: rejected or only logged',
       ['outcome'],
     );
-    this.#slowedUsers = new SlowedUsers(registry);
+    this.#throttledUsers = new ThrottledUsers(registry);
     this.#dropped = counter(
       'walrus_peer_messages_dropped_total',
       'Messages to other nodes dropped because their queue was full',
@@ -248,8 +248,8 @@ export class PrometheusMetrics implements Metrics {
     this.#accessRefusals.inc({ outcome });
   }
 
-  userSlowed(user: string, limit: UserLimitName, waitMs: number): void {
-    this.#slowedUsers.add(user, limit, waitMs);
+  userThrottled(user: string, limit: UserLimitName, waitMs: number): void {
+    this.#throttledUsers.add(user, limit, waitMs);
   }
 
   peerMessageDropped(): void {

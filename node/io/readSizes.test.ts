@@ -40,9 +40,9 @@ test('large frames are read in place, also into buffers that connections take in
       onFrame: (frame) => found.push(contents.findIndex((each) => each.equals(frame))),
     });
     return {
-      room: () => decoder.room,
+      receiveBuffer: () => decoder.receiveBuffer,
       onData(chunk) {
-        if (chunk.buffer === decoder.room?.buffer) inPlaceBytes += chunk.length;
+        if (chunk.buffer === decoder.receiveBuffer?.buffer) inPlaceBytes += chunk.length;
         decoder.push(chunk);
       },
       onDrain: () => undefined,

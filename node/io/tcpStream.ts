@@ -134,7 +134,7 @@ export class TcpStream implements ByteStream {
   /** Where the next read goes: the owner's room, which saves a copy, or else the shared buffer. */
   nextBuffer(shared: Uint8Array): Uint8Array {
     if (this.#handlers === undefined) return shared.subarray(0, FIRST_READ_BYTES);
-    const buffer = this.#handlers.room?.() ?? shared;
+    const buffer = this.#handlers.receiveBuffer?.() ?? shared;
     const sizeBytes = Math.min(shared.length, this.#handlers.readBytesMax?.() ?? Infinity);
     return sizeBytes < buffer.length ? buffer.subarray(0, sizeBytes) : buffer;
   }

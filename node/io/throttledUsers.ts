@@ -9,7 +9,7 @@ const USERS_MAX = 100;
 /** The label of the others. No user is called so. */
 const OTHERS = '';
 
-export class SlowedUsers {
+export class ThrottledUsers {
   readonly #seconds: Counter<'user' | 'limit'>;
   readonly #named = new Set<string>();
 

@@ -59,7 +59,7 @@ export interface Metrics {
   /** The ACLs do not allow what a client wanted: it was refused, or only logged. */
   accessRefused(outcome: 'refused' | 'logged'): void;
   /** A connection has to wait, because its user exceeds this limit. */
-  userSlowed(user: string, limit: UserLimitName, waitMs: number): void;
+  userThrottled(user: string, limit: UserLimitName, waitMs: number): void;
   /** A message for another node was dropped because its queue was full. */
   peerMessageDropped(): void;
 }
@@ -214,6 +214,6 @@ export const NO_METRICS: Metrics = {
   scrubbed: () => undefined,
   connectionRefused: () => undefined,
   accessRefused: () => undefined,
-  userSlowed: () => undefined,
+  userThrottled: () => undefined,
   peerMessageDropped: () => undefined,
 };

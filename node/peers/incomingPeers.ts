@@ -87,7 +87,7 @@ export class IncomingPeers {
       },
     });
     return {
-      room: () => decoder.room,
+      receiveBuffer: () => decoder.receiveBuffer,
       onData: (chunk) => {
         const dialect = connection.isNew ? dialectOf(chunk.subarray(0, DIALECT_BYTES_MAX)) : null;
         if (dialect === 'BINARY' || dialect === 'HTTP') {
@@ -114,7 +114,7 @@ export class IncomingPeers {
   }
 
   /** As PeerTransport. */
-  dropStrangers(): void {
+  dropForeignPeers(): void {
     const ours = this.#context.local().clusterId;
     for (const { stream, name, clusterId = '' } of this.#connections) {
       if (clusterMismatch(ours, clusterId, name) !== null) stream.destroy();

@@ -10,7 +10,7 @@ import { Backoff } from '../../base/scheduling/backoff.ts';
 import type { Timer } from '../../base/system/clock.ts';
 import { WalrusError } from '../../base/errors.ts';
 import type { ByteStream, GenerationStanding, StreamHandlers } from '../../base/system/network.ts';
-import { hasRoomFor } from '../../base/scheduling/queueCapacity.ts';
+import { hasCapacityFor } from '../../base/scheduling/queueCapacity.ts';
 import { FrameDecoder } from '../../protocol/frame.ts';
 import {
   HELLO_FRAME_LIMIT_BYTES,
@@ -91,7 +91,7 @@ export class OutgoingPeer {
   /** Sends or queues a message. @returns false when the queue is full. */
   send(parts: readonly Uint8Array[], bytes: number, onReleased?: () => void): boolean {
     this.#checkSilence();
-    if (!hasRoomFor(bytes, this.queuedBytes, this.#context.maxQueueBytes)) return false;
+    if (!hasCapacityFor(bytes, this.queuedBytes, this.#context.maxQueueBytes)) return false;
     if (this.#state === 'ready') {
       this.#write(parts, onReleased);
       return true;

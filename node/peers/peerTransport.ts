@@ -64,7 +64,7 @@ export class StreamPeerTransport implements PeerTransport {
         return { ...local, clusterId: this.#membership?.clusterId() ?? local.clusterId };
       },
       standing: () => this.#membership?.standing() ?? { hasQuorum: false, hasMostNodes: false },
-      onMismatch: (stranger) => this.#membership?.onMismatch(stranger),
+      onMismatch: (peer) => this.#membership?.onMismatch(peer),
     };
     this.#onDropped = onDropped ?? (() => undefined);
     this.#incoming = new IncomingPeers(this.#context, {
@@ -87,8 +87,8 @@ export class StreamPeerTransport implements PeerTransport {
     this.#membership = membership;
   }
 
-  dropStrangers(): void {
-    this.#incoming.dropStrangers();
+  dropForeignPeers(): void {
+    this.#incoming.dropForeignPeers();
   }
 
   /**

@@ -32,7 +32,7 @@ export function advanceCommit(raft: Raft): void {
   const latest = latestConfiguration(raft);
   if (latest.index > raft.commitIndex) return;
   syncProgress(raft);
-  if (!isVoter(latest.configuration, raft.id)) leaveOffice(raft);
+  if (!isVoter(latest.configuration, raft.id)) resignLeadership(raft);
 }
 
 /**
@@ -40,7 +40,7 @@ export function advanceCommit(raft: Raft): void {
  * asks the voter with the longest log to stand for election at once, so that nobody has to wait for
  * a timeout.
  */
-function leaveOffice(raft: Raft): void {
+function resignLeadership(raft: Raft): void {
   let best: ServerId | null = null;
   let bestIndex = -1;
   for (const { id } of latestConfiguration(raft).configuration.voters) {

@@ -1,5 +1,5 @@
 /**
- * Runs the stories in testdata/; UPDATE_GOLDEN=1 rewrites what they print, and the diff is to be
+ * Runs the scenarios in testdata/; UPDATE_GOLDEN=1 rewrites what they print, and the diff is to be
  * reviewed.
  */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';

@@ -19,13 +19,13 @@ function replicating(): Follower {
 test('nothing is sent behind a large batch, and its response may take longer', () => {
   const follower = replicating();
   follower.sent(offset(1), 1000, 0);
-  expect([follower.hasRoom, follower.deadlineMs]).toEqual([true, PROBE_TIMEOUT.minMs]);
+  expect([follower.hasCapacity, follower.deadlineMs]).toEqual([true, PROBE_TIMEOUT.minMs]);
   follower.acknowledged(ackOf('OK', 1), 0);
   follower.sent(offset(2), 8 * MIB, 0);
-  expect([follower.hasRoom, follower.isAwaitingLarge]).toEqual([false, true]);
+  expect([follower.hasCapacity, follower.isAwaitingLarge]).toEqual([false, true]);
   expect(follower.deadlineMs).toBeGreaterThan(2 * PROBE_TIMEOUT.minMs);
   follower.acknowledged(ackOf('OK', 2), 0);
-  expect([follower.hasRoom, follower.isAwaitingLarge]).toEqual([true, false]);
+  expect([follower.hasCapacity, follower.isAwaitingLarge]).toEqual([true, false]);
 });
 
 test('a member is unhealthy from a rejection or unanswered probes until it stores again', () => {

@@ -112,7 +112,7 @@ export class Follower {
   }
 
   /** Whether new batches may be sent without waiting. */
-  get hasRoom(): boolean {
+  get hasCapacity(): boolean {
     if (this.#unansweredProbes >= SILENT_PROBE_COUNT) return false;
     return this.#inFlightBytes < IN_FLIGHT_BYTES_MAX && !this.isAwaitingLarge;
   }
@@ -124,7 +124,7 @@ export class Follower {
   }
 
   /** How long the answer to the messages in flight may take. */
-  get #patienceMs(): number {
+  get #timeoutMs(): number {
     return this.#probeTimeoutMs + Math.floor(this.#inFlightBytes / BYTES_PER_MS_MIN);
   }
 
@@ -162,7 +162,7 @@ export class Follower {
     const isFirst = !this.hasOutstanding;
     if (sizeBytes > 0) this.#sent.push({ endOffset, sizeBytes });
     this.#inFlightBytes += sizeBytes;
-    if (isFirst) this.deadlineMs = nowMs + this.#patienceMs;
+    if (isFirst) this.deadlineMs = nowMs + this.#timeoutMs;
     this.nextOffset = endOffset;
     this.sentMs = nowMs;
   }
@@ -231,7 +231,7 @@ export class Follower {
       this.#busyRetryMs = BUSY_RETRY.minMs; // it keeps up
     }
     this.#probeTimeoutMs = PROBE_TIMEOUT.minMs;
-    this.deadlineMs = nowMs + this.#patienceMs;
+    this.deadlineMs = nowMs + this.#timeoutMs;
   }
 
   /** Every message behind a lost one reports the same gap. */

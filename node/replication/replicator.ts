@@ -283,7 +283,7 @@ export class Replicator implements SpareHolder {
     follower.heldBytes = 0;
     while (
       follower.state === 'Replicate' &&
-      follower.hasRoom &&
+      follower.hasCapacity &&
       follower.nextOffset < this.#freshFrom
     ) {
       if (!this.#sendRecent(follower) && !this.#sendFromLog(follower)) return;

@@ -68,7 +68,7 @@ let spares: SpareBatches;
 let opened: number[];
 let answers: (number | ErrorCode)[];
 let isLeaseHeld: boolean;
-let noRoom: WalrusError | null;
+let noSpace: WalrusError | null;
 let deposed: ErrorCode[];
 let sequence: number;
 /** What the transport was given with each Append, and has not released. */
@@ -85,7 +85,7 @@ beforeEach(() => {
   isLeaseHeld = true;
   sequence = 0;
   unreleased = [];
-  noRoom = null;
+  noSpace = null;
   notices = [];
   supportsNotices = false;
   const clock = new SimClock(scheduler, node, { offsetMs: 0 });
@@ -105,7 +105,7 @@ beforeEach(() => {
     sendNotice: (to, { highWatermark }) => notices.push([to.nodeId, highWatermark]),
     supportsNotices: () => supportsNotices,
     spares,
-    room: { refusal: () => noRoom, explain: (error) => error },
+    space: { refusal: () => noSpace, explain: (error) => error },
     isLeaseHeld: () => isLeaseHeld,
     onCommitted: () => undefined,
     onDeposed: (reason) => deposed.push(reason.code),

@@ -59,7 +59,7 @@ const NO_LEASE = new WalrusError(
 export type LeaderState = 'Open' | 'Closing' | 'Frozen' | 'Ended';
 
 /** Whether the disks of a segment have room for more records. */
-export interface RecordRoom {
+export interface SpaceCheck {
   /** Why they take no more; null while they do. */
   refusal(): WalrusError | null;
   /** What a producer is told of a failure: for want of space, also what fills the disk. */
@@ -71,7 +71,7 @@ export interface SegmentLeaderOptions extends Omit<
   'highWatermark' | 'mayNotify' | 'onUnreadable'
 > {
   readonly producers: ProducerStates;
-  readonly room: RecordRoom;
+  readonly space: SpaceCheck;
   /** The leaders of this node whose timer runs. */
   readonly unsettled?: Set<SegmentLeader>;
   /** Whether the metadata names this leader and the node's session is fresh at this moment. */
@@ -199,9 +199,9 @@ export class SegmentLeader {
       return;
     }
     // A marker may use a full disk's reserve: without it, readers would wait for ever (T4).
-    const noRoom = facts.marker ? null : this.#options.room.refusal();
-    if (noRoom !== null) {
-      done(noRoom, null);
+    const noSpace = facts.marker ? null : this.#options.space.refusal();
+    if (noSpace !== null) {
+      done(noSpace, null);
       return;
     }
     const baseOffset = this.#replica.tail;
@@ -240,7 +240,7 @@ export class SegmentLeader {
       return this.#replica.append(batch, { token: this.segment.token, epoch: 0, isChecked: true });
     } catch (error) {
       if (!isWalrusError(error)) throw error;
-      done(this.#options.room.explain(error), null);
+      done(this.#options.space.explain(error), null);
       if (isWalrusError(error, 'FENCED', 'WRONG_TOKEN', 'DISK_FAILED', 'CORRUPT_SEGMENT'))
         this.#depose(error);
       return null;

@@ -16,7 +16,7 @@ import { neededSpans } from '../backup/tailReader.ts';
 import { allPartitions } from '../tiering/partitions.ts';
 import { MAX_SESSION_TIMEOUT_MS } from '../state/limits.ts';
 import type { MutableMetadata } from '../state/mutableMetadata.ts';
-import { neediestTopic } from '../state/queries.ts';
+import { mostReplicatedTopic } from '../state/queries.ts';
 import { NO_TIERING } from '../state/tiering/fields.ts';
 import { updateRemote } from '../state/tiering/garbage.ts';
 import { inheritedExtents } from '../state/tiering/inheritance.ts';
@@ -244,7 +244,7 @@ function contentOf(state: MutableMetadata): Content {
     ].filter(Boolean),
     groupCount: state.groups.size,
     userCount: state.users.size,
-    nodesNeeded: neediestTopic(state)?.replication.ackQuorum ?? 1,
+    nodesNeeded: mostReplicatedTopic(state)?.replication.ackQuorum ?? 1,
     excludedTopics: [
       ...new Set(all.flatMap(({ at, settings }) => (isTiered(settings) ? [] : at.topic))),
     ],

@@ -192,7 +192,9 @@ describe('with access control on', () => {
     stage.allow('ann', needsOf(call));
     // Neither who has expired nor who cannot prove it is ann.
     const whoIsAnn = stage.binary();
-    await expect(stage.signIn(whoIsAnn, 'ann', 'wrong')).rejects.toThrow('Cannot authenticate');
+    await expect(stage.authenticate(whoIsAnn, 'ann', 'wrong')).rejects.toThrow(
+      'Cannot authenticate',
+    );
     expect(await stage.outcome(whoIsAnn, call)).toBe(expected);
     const expired = () => stage.outcome(stage.binary(), call);
     expect(await stage.withExpiredCertificate(expired)).toBe('CONNECTION_FAILED');
@@ -229,9 +231,9 @@ describe('with access control on', () => {
     const call: AnyRequest = { name: 'DescribeTopic', request: SAMPLES.DescribeTopic };
     const client = stage.binary();
     expect(await stage.outcome(client, call)).toBe('NOT_AUTHORIZED');
-    await stage.signIn(client, 'ann', 'right');
+    await stage.authenticate(client, 'ann', 'right');
     expect(await stage.outcome(client, call)).toBe('served');
-    await expect(stage.signIn(client, 'ann', 'right')).rejects.toThrow('belongs to ann');
+    await expect(stage.authenticate(client, 'ann', 'right')).rejects.toThrow('belongs to ann');
 
     await stage.deleteUser('ann');
     expect(await stage.outcome(client, call)).toBe('NOT_AUTHORIZED');
@@ -245,10 +247,10 @@ describe('with access control on', () => {
       for (let count = 0; count < FAILURE_COUNT_MAX; count += 1) {
         const startMs = stage.nowMs;
         const failure = { code: 'AUTHENTICATION_FAILED', retriable: false };
-        await expect(stage.signIn(client, user, 'wrong')).rejects.toMatchObject(failure);
+        await expect(stage.authenticate(client, user, 'wrong')).rejects.toMatchObject(failure);
         expect(stage.nowMs - startMs).toBeGreaterThanOrEqual(FAILURE_PAUSE_MS);
       }
-      await expect(stage.signIn(client, 'ann', 'right')).rejects.toThrow('connect again');
+      await expect(stage.authenticate(client, 'ann', 'right')).rejects.toThrow('connect again');
     },
   );
 
@@ -325,7 +327,7 @@ describe('with access control on', () => {
       name: 'CreateTopic',
       request: SAMPLES.CreateTopic,
     });
-    await stage.signIn(stage.binary(), 'ann', 'right');
+    await stage.authenticate(stage.binary(), 'ann', 'right');
     await stage.run(61_000);
     const refusal = {
       category: 'audit',
@@ -377,8 +379,10 @@ test('with access control off, everything is served, and a password still authen
   const stage = await new SecuredNode('off').start();
   const client = stage.binary();
   for (const call of CALLS) expect(await stage.outcome(client, call)).toBe('served');
-  await stage.signIn(stage.binary(), 'ann', 'right');
-  await expect(stage.signIn(stage.binary(), 'ann', 'wrong')).rejects.toThrow('Cannot authenticate');
+  await stage.authenticate(stage.binary(), 'ann', 'right');
+  await expect(stage.authenticate(stage.binary(), 'ann', 'wrong')).rejects.toThrow(
+    'Cannot authenticate',
+  );
   const signIns = ['certificate done', `${MECHANISM} done`, `${MECHANISM} failed`];
   expect(stage.audit.map(({ what, outcome }) => `${what} ${outcome}`)).toEqual(signIns);
 });

@@ -30,7 +30,7 @@ async function connections(node: SecuredNode, password = 'right') {
   const binary = node.binary();
   const kafka = node.kafka();
   const text = node.text(null);
-  await node.signIn(binary, 'ann', password);
+  await node.authenticate(binary, 'ann', password);
   await node.wait(node.sasl(kafka, 'PLAIN', { password }));
   await node.wait(text.ask(`AUTH ann ${password}`));
   const served = async () => {

@@ -15,7 +15,9 @@ test('a password in the place of the name does not get into the audit log', asyn
   const stage = await started();
   const swapped = await stage.wait(stage.text(null).ask('AUTH right ann'));
   expect(await stage.wait(stage.text(null).ask('AUTH ann wrong'))).toBe(swapped);
-  await expect(stage.signIn(stage.binary(), 'right', 'ann')).rejects.toThrow('Cannot authenticate');
+  await expect(stage.authenticate(stage.binary(), 'right', 'ann')).rejects.toThrow(
+    'Cannot authenticate',
+  );
   expect(stage.audit).toEqual([
     { ...FAILED, what: 'password', address },
     { ...FAILED, what: 'password', address, user: 'ann' },

@@ -31,7 +31,7 @@ test('a client is served only after its login, and dropped without one', async (
   await expect(node.wait(kafka.call(KAFKA_APIS.Metadata, 9, {}))).rejects.toMatchObject({
     code: 'CONNECTION_FAILED',
   });
-  await node.signIn(ann, 'ann', 'right');
+  await node.authenticate(ann, 'ann', 'right');
   await node.wait(idle.call(KAFKA_APIS.ApiVersions, 0, {}));
   await node.run(61_000);
   expect(await node.outcome(ann, LIST)).toBe('served');
@@ -45,7 +45,7 @@ test.each<[Partial<LoginPolicy>, boolean[]]>([
 ])('with %j, PLAIN and SCRAM work without TLS: %j', async (policy, expected) => {
   const node = await requiring(policy);
   const plain = await node.wait(node.sasl(node.kafka(), 'PLAIN'));
-  const scram = await node.signIn(node.binary(), 'ann', 'right').then(
+  const scram = await node.authenticate(node.binary(), 'ann', 'right').then(
     () => true,
     () => false,
   );

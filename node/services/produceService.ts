@@ -5,7 +5,7 @@ import type { Offset } from '../../base/units.ts';
 import { invalidRecordsOf } from '../../protocol/invalidRecords.ts';
 import type { ProducerIdentity } from '../../protocol/producerPipeline.ts';
 import type { OnProduced, ProduceCall, Produced } from '../log/append/appender.ts';
-import { PutHabit } from '../log/append/gathering.ts';
+import { PutPattern } from '../log/append/gathering.ts';
 import type { Origin } from '../log/append/handovers.ts';
 import type { TopicPuts } from '../log/append/putMerger.ts';
 import type { PutOwner } from '../log/append/putProducer.ts';
@@ -144,7 +144,10 @@ export class TopicWriter {
     if (problem !== null) throw problem;
     if (context.budget.isExhausted) throw new WalrusError('OVERLOADED', OVERLOADED_MESSAGE);
     const error = await new Promise<WalrusError | null>((resolve) => {
-      const owner: PutOwner = { habit: new PutHabit(), put: (_slot, outcome) => resolve(outcome) };
+      const owner: PutOwner = {
+        pattern: new PutPattern(),
+        put: (_slot, outcome) => resolve(outcome),
+      };
       puts.put(copy, 0, copy.length, { owner, slot: 0 });
     });
     if (error !== null) throw error;

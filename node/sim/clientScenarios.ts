@@ -175,14 +175,16 @@ function cutMetadata({ network, machines }: SimCluster, { address }: Machine): v
  */
 function handOverAndIsolate(stage: Stage, leader: Machine): void {
   const { cluster, random } = stage;
-  const heirs = cluster.machines.filter((machine) => machine !== leader && machine.parts !== null);
-  const heir = heirs.length === 0 ? undefined : pick(random, heirs);
-  const raft = heir?.parts?.raft;
-  if (heir === undefined || raft === undefined) {
+  const successors = cluster.machines.filter(
+    (machine) => machine !== leader && machine.parts !== null,
+  );
+  const successor = successors.length === 0 ? undefined : pick(random, successors);
+  const raft = successor?.parts?.raft;
+  if (successor === undefined || raft === undefined) {
     cluster.network.isolate(leader.address);
     return;
   }
-  cluster.network.cut(heir.address, leader.address);
+  cluster.network.cut(successor.address, leader.address);
   // A machine that is cut off does not learn what happens.
   leader.parts?.raft.transferLeadership(raft.status().id).catch(() => undefined);
   const untilMs = cluster.scheduler.nowMs + HANDOVER_MS_MAX;

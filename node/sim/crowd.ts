@@ -83,7 +83,7 @@ export async function runCrowd(world: BankWorld): Promise<void> {
   const running = Promise.all(bystanders.map((each) => each.run(isDone)));
   await cluster.runWhile(() => {
     checkBound(server, crowd);
-    if (canSpill && !spillFile.hasRoom(MESSAGE_BYTES_MAX)) crowd.noteSpillFileFull();
+    if (canSpill && !spillFile.hasFreeSpace(MESSAGE_BYTES_MAX)) crowd.noteSpillFileFull();
     checkServed(bystanders, cluster.scheduler.nowMs);
     return crowd.pendingCount > 0 || !isDone();
   }, RUN_MS_MAX);

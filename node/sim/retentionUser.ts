@@ -126,18 +126,18 @@ export class RetentionUser {
 
   async #consume(): Promise<void> {
     const { topic } = PARTITION;
-    const onSkipped = ({ from, to }: SkippedRecords): void => this.#goOn(from, to);
+    const onSkipped = ({ from, to }: SkippedRecords): void => this.#resume(from, to);
     const consumer = await this.#insist(() => this.#client.consumer({ topic, onSkipped }));
     this.#next = consumer.positions[0]?.offset ?? 0;
     for await (const batch of consumer.batches()) {
-      this.#goOn(batch.firstOffset, batch.nextOffset);
+      this.#resume(batch.firstOffset, batch.nextOffset);
       if (this.#isStopped) return;
       // Now and then it is overtaken.
       if (between(this.#options.random, 0, 30) === 0) await this.#sleep(3000);
     }
   }
 
-  #goOn(from: number, to: number): void {
+  #resume(from: number, to: number): void {
     if (from !== this.#next) {
       throw new Violation('Retention', `a consumer goes on at ${from}, not ${this.#next}`);
     }

@@ -12,7 +12,7 @@ import type { Machine, SimCluster } from './simCluster.ts';
 
 const ROUND_MS_MAX = 120;
 /** How often the request is sent to the wrong node. */
-const ASTRAY_PROBABILITY = 0.2;
+const MISROUTE_PROBABILITY = 0.2;
 
 export class SimOperator {
   readonly #cluster: SimCluster;
@@ -50,8 +50,8 @@ export class SimOperator {
 
   #addressee(first: Machine): Machine {
     const { machines } = this.#cluster;
-    const isAstray = chance(this.#random, ASTRAY_PROBABILITY);
-    return isAstray ? (machines[between(this.#random, 0, machines.length - 1)] ?? first) : first;
+    const isMisrouted = chance(this.#random, MISROUTE_PROBABILITY);
+    return isMisrouted ? (machines[between(this.#random, 0, machines.length - 1)] ?? first) : first;
   }
 
   #ask(diskId: string, { isRunning, node }: Machine): void {

@@ -51,7 +51,7 @@ export const SIM_TIERING: TieringSettings = {
   pageLength: 2,
   tailBytes: 2000,
   cutIntervalMs: 500,
-  cutPatienceMs: 6000,
+  cutWaitMs: 6000,
   ownerCheckMs: 2000,
   backupIntervalMs: 2000,
   backupRetentionMs: 8000,

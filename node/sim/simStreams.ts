@@ -38,7 +38,7 @@ interface Host {
 }
 
 /** What a stream needs from the network. */
-interface Surroundings {
+interface StreamContext {
   readonly scheduler: Scheduler;
   readonly random: Random;
   readonly faults: () => StreamFaults;
@@ -87,7 +87,7 @@ export class SimStreams {
     address: string,
     handlers: StreamHandlers & { onOpen(): void },
   ): ByteStream {
-    const around: Surroundings = {
+    const around: StreamContext = {
       scheduler: this.#scheduler,
       random: this.#random,
       faults: () => this.faults,
@@ -131,7 +131,7 @@ export class SimStreams {
 
 class SimStream implements ByteStream {
   readonly remoteAddress: string;
-  readonly #around: Surroundings;
+  readonly #around: StreamContext;
   readonly #process: SimProcess | null;
   #other: SimStream | null = null;
   #handlers: StreamHandlers | null = null;
@@ -158,7 +158,7 @@ class SimStream implements ByteStream {
   #isOver = false;
   #otherHasEnded = false;
 
-  constructor(around: Surroundings, remoteAddress: string, process: SimProcess | null) {
+  constructor(around: StreamContext, remoteAddress: string, process: SimProcess | null) {
     this.#around = around;
     this.remoteAddress = remoteAddress;
     this.#process = process;

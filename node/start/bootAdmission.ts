@@ -51,7 +51,7 @@ export interface BootAdmissionOptions {
   /** The address of this node. */
   readonly ownAddress: string;
   /** How long to wait for all members before a majority is enough: an election timeout. */
-  readonly patienceMs: number;
+  readonly waitForAllMs: number;
   /** The boot is refused: this node must stop. */
   readonly onRefused: (error: WalrusError) => void;
 }
@@ -66,7 +66,10 @@ export class BootAdmission {
   readonly #asked = new Map<string, number>();
   /** When each address last answered. */
   readonly #answeredAtMs = new Map<string, number>();
-  readonly #timers: { pass: Timer | null; patience: Timer | null } = { pass: null, patience: null };
+  readonly #timers: { pass: Timer | null; waitForAll: Timer | null } = {
+    pass: null,
+    waitForAll: null,
+  };
   #hasWaited = false;
   #isOver = false;
   #isAdmitted = false;
@@ -90,8 +93,8 @@ export class BootAdmission {
   }
 
   start(): void {
-    const { clock, patienceMs } = this.#options;
-    this.#timers.patience = clock.setTimer(patienceMs, () => {
+    const { clock, waitForAllMs } = this.#options;
+    this.#timers.waitForAll = clock.setTimer(waitForAllMs, () => {
       this.#hasWaited = true;
       this.#decide();
       if (this.#isOver) return;
@@ -106,7 +109,7 @@ export class BootAdmission {
   stop(): void {
     this.#isOver = true;
     this.#timers.pass?.cancel();
-    this.#timers.patience?.cancel();
+    this.#timers.waitForAll?.cancel();
     this.#over.resolve(undefined);
   }
 

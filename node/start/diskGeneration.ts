@@ -22,7 +22,7 @@ import { restartError } from './restart.ts';
 
 interface GenerationWorld extends RescueWorld {
   readonly logger: Logger;
-  readonly transport: Pick<PeerTransport, 'dropStrangers'>;
+  readonly transport: Pick<PeerTransport, 'dropForeignPeers'>;
   onFatal(error: WalrusError): void;
 }
 
@@ -136,7 +136,7 @@ export class DiskGeneration {
       }
       this.enter(later);
       this.#onPeer(address);
-      this.#world.transport.dropStrangers?.();
+      this.#world.transport.dropForeignPeers?.();
       return null;
     });
   }

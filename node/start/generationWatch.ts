@@ -2,7 +2,7 @@
 import type { Clock, Timer } from '../../base/system/clock.ts';
 import { isWalrusError } from '../../base/errors.ts';
 import type { Logger } from '../../base/system/log.ts';
-import type { GenerationStanding, Stranger } from '../../base/system/network.ts';
+import type { GenerationStanding, ForeignPeer } from '../../base/system/network.ts';
 import { CLUSTER_INFO } from '../../protocol/peer/requests.ts';
 import { splitPeerId } from '../peers/generation.ts';
 import { TroubleLog } from '../peers/peerContext.ts';
@@ -18,8 +18,8 @@ const CONTACT_MS = 1000;
 /** After a longer time without contact, the wait for a quorum starts again. */
 const CONTACT_GAP_MS_MAX = 3 * CONTACT_MS;
 /** How long a node tries to find its own quorum, at least: longer than a start and an election. */
-const PATIENCE_MS_MIN = 5000;
-const PATIENCE_SESSION_TIMEOUTS = 3;
+const QUORUM_WAIT_MS_MIN = 5000;
+const QUORUM_WAIT_SESSION_TIMEOUTS = 3;
 
 const SPLIT =
   'both have a metadata leader, so clients may use either: stop the nodes of one (docs/disaster-recovery.md)';
@@ -85,7 +85,7 @@ export class GenerationWatch {
   }
 
   /** Handles a rejected handshake, in either direction. */
-  meet({ clusterId: peerId, address, standing }: Stranger): void {
+  meet({ clusterId: peerId, address, standing }: ForeignPeer): void {
     const { generation, node } = this.#options;
     const { clusterId, parts, isWaiting } = node();
     const theirs = splitPeerId(peerId);
@@ -114,13 +114,16 @@ export class GenerationWatch {
     const isContinued = last !== null && nowMs - last.lastMs <= CONTACT_GAP_MS_MAX;
     const sinceMs = isContinued ? last.sinceMs : nowMs;
     this.#wait = standing.hasQuorum ? null : { sinceMs, lastMs: nowMs };
-    const patienceMs = Math.max(PATIENCE_MS_MIN, PATIENCE_SESSION_TIMEOUTS * sessionTimeoutMs);
+    const quorumWaitMs = Math.max(
+      QUORUM_WAIT_MS_MIN,
+      QUORUM_WAIT_SESSION_TIMEOUTS * sessionTimeoutMs,
+    );
     const isEmpty = parts === null || parts.raft.status().lastIndex === 0;
     return {
       ...standing,
       generation: generation.name,
       phase: isEmpty ? 'Empty' : node().isRegistered ? 'Started' : 'Starting',
-      hasWaited: nowMs - sinceMs >= patienceMs || parts?.quorum.isLost() === true,
+      hasWaited: nowMs - sinceMs >= quorumWaitMs || parts?.quorum.isLost() === true,
     };
   }
 

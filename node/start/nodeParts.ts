@@ -1,7 +1,7 @@
 /** What a node consists of once it has started. */
 import type { PeerTransport } from '../../base/system/network.ts';
 import type { RemoteAccess } from '../tiering/remoteAccess.ts';
-import type { Tiering } from '../backup/storeJobs.ts';
+import type { StoreJobs } from '../backup/storeJobs.ts';
 import type { DiskIdentity } from '../storage/types.ts';
 import type { TransactionParts } from '../segments/transactions/transactionParts.ts';
 import type { ReplicaPlace } from '../state/types.ts';
@@ -50,7 +50,7 @@ export interface NodeParts extends TransactionParts {
   readonly deletion: Deletion;
   readonly cleaner: Cleaner;
   readonly remote: RemoteAccess;
-  readonly tiering: Tiering;
+  readonly tiering: StoreJobs;
   /** How much longer to wait for nodes while any of them gets too little CPU. */
   readonly starvation: { readonly graceMs: number };
   readonly drain: Drain;

@@ -7,7 +7,7 @@ import { Deletion } from '../segments/deletion.ts';
 import { Repair } from '../repair/repair.ts';
 import { Scrub } from '../repair/scrub.ts';
 import { replicaReport } from '../segments/replicaReport.ts';
-import { Tiering } from '../backup/storeJobs.ts';
+import { StoreJobs } from '../backup/storeJobs.ts';
 import type { TieringOptions } from '../backup/storeJobs.ts';
 import type { WalrusNodeOptions } from './nodeOptions.ts';
 import type { NodeParts } from './nodeParts.ts';
@@ -35,6 +35,6 @@ export function upkeepParts(
     scrub: new Scrub({ ...shared, settings: scrub }),
     deletion: new Deletion(shared),
     cleaner: new Cleaner({ ...shared, producers: parts.segments.producers, settings: compaction }),
-    tiering: new Tiering({ ...shared, ...parts.remote }),
+    tiering: new StoreJobs({ ...shared, ...parts.remote }),
   };
 }

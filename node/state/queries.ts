@@ -131,7 +131,7 @@ function behindHoles(holes: readonly LossyRange[], start: Offset): Offset {
 }
 
 /** Whether a partition may get another segment. If not, its open one keeps growing. */
-export function hasRoomForSegment(metadata: Metadata, topic: string, partition: number): boolean {
+export function canAddSegment(metadata: Metadata, topic: string, partition: number): boolean {
   const count = partitionRecord(metadata, topic, partition)?.segments.length ?? 0;
   return metadata.segments.size < maxSegmentsAt(metadata) && count < MAX_SEGMENTS_PER_PARTITION;
 }
@@ -329,7 +329,7 @@ export function defaultReplication(metadata: Metadata): Replication {
 }
 
 /** The topic that asks for the most replicas, so for the most nodes; undefined without topics. */
-export function neediestTopic({ topics }: Pick<Metadata, 'topics'>): TopicRecord | undefined {
+export function mostReplicatedTopic({ topics }: Pick<Metadata, 'topics'>): TopicRecord | undefined {
   let neediest: TopicRecord | undefined;
   for (const topic of topics.values()) {
     const more = topic.replication.replicas - (neediest?.replication.replicas ?? 0);

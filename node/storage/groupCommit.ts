@@ -12,7 +12,7 @@ import { assert } from '../../base/assert.ts';
 import type { Clock, Timer } from '../../base/system/clock.ts';
 import type { CommitResult, DiskQueue } from '../../base/system/diskQueue.ts';
 import { messageOf, WalrusError } from '../../base/errors.ts';
-import { hasRoomFor } from '../../base/scheduling/queueCapacity.ts';
+import { hasCapacityFor } from '../../base/scheduling/queueCapacity.ts';
 import { KIB, MIB } from '../../base/units.ts';
 import { CATALOG_PATH, type Catalog } from './catalog.ts';
 import type { CommitMember } from './commitMember.ts';
@@ -125,7 +125,7 @@ export class GroupCommit {
   assertWritable(bytes: number): void {
     if (this.#isStopped) throw new WalrusError('SHUTTING_DOWN', 'The storage is closed');
     if (this.problem) throw this.problem;
-    if (hasRoomFor(bytes, this.pendingBytes, PENDING_BYTES_MAX)) return;
+    if (hasCapacityFor(bytes, this.pendingBytes, PENDING_BYTES_MAX)) return;
     const message =
       `Cannot append: ${this.pendingBytes} bytes wait for the disk, and ` +
       `${PENDING_BYTES_MAX} may; try again when some are durable`;

@@ -48,7 +48,7 @@ export class ReplicaRebuild implements Rebuild {
   }
 
   append(batch: Uint8Array): Offset {
-    this.#checkGoesOn();
+    this.#checkActive();
     const { segmentId } = this.#replica;
     const problem = batchProblem(batch);
     if (problem !== null) {
@@ -68,7 +68,7 @@ export class ReplicaRebuild implements Rebuild {
   }
 
   finish(sealed: ReplicaTail, done: (error: WalrusError | null) => void): void {
-    this.#checkGoesOn();
+    this.#checkActive();
     const digest = formatDigest(this.#log.digest);
     if (this.#log.tail !== sealed.tail || digest !== sealed.digest) {
       const found = `the new replica has digest ${digest} at ${this.#log.tail}`;
@@ -117,7 +117,7 @@ export class ReplicaRebuild implements Rebuild {
     });
   }
 
-  #checkGoesOn(): void {
+  #checkActive(): void {
     if (this.#isOver) throw this.#overError();
     assert(this.#replica.damage !== null, 'Only a damaged replica is copied anew');
   }

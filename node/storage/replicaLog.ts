@@ -121,7 +121,7 @@ export class ReplicaLog implements CommitMember {
     if (isSparse(batch)) this.#context.raiseFormat(SPARSE_FORMAT_VERSION);
     const size = frameBytes(batch.length);
     let block = this.record.blocks.at(-1);
-    if (!block || !hasRoom(block, size)) block = this.#addBlock(size, isControl(batch));
+    if (!block || !hasCapacity(block, size)) block = this.#addBlock(size, isControl(batch));
     const baseOffset = baseOffsetOf(batch);
     const span = spanOf(batch);
     const place = placeOf(this.record.blocks.length - 1, block.end);
@@ -146,7 +146,7 @@ export class ReplicaLog implements CommitMember {
   /** The size of the largest batch that needs no new block. */
   get reservedBytes(): number {
     const block = this.record.blocks.at(-1);
-    if (!block || !hasRoom(block, FRAME_HEADER_BYTES)) return 0;
+    if (!block || !hasCapacity(block, FRAME_HEADER_BYTES)) return 0;
     return blockBytes(block.blockClass) - block.end - FRAME_HEADER_BYTES;
   }
 
@@ -418,6 +418,6 @@ export class ReplicaLog implements CommitMember {
 }
 
 /** A frame begins within BLOCK_SPAN, so there is nothing after a larger one in its block. */
-function hasRoom(block: BlockRef, frameSize: number): boolean {
+function hasCapacity(block: BlockRef, frameSize: number): boolean {
   return block.end < BLOCK_SPAN && block.end + frameSize <= blockBytes(block.blockClass);
 }

@@ -84,8 +84,8 @@ class BatchReading {
   run(cursor: LogCursor): BatchesRead {
     while (!this.#isDone) {
       const block = this.#log.settle(cursor);
-      const room = this.#bytes.length - this.#length;
-      const count = Math.min(block.end - cursor.position, room);
+      const remaining = this.#bytes.length - this.#length;
+      const count = Math.min(block.end - cursor.position, remaining);
       if (count < FRAME_PEEK_BYTES) break;
       const slice = this.#bytes.subarray(this.#length, this.#length + count);
       try {

@@ -86,7 +86,7 @@ async function connect(node: SecuredNode, user: string): Promise<Connections> {
   const binary = node.binary();
   const text = node.text(null);
   await node.run(5);
-  await node.signIn(binary, user, 'right');
+  await node.authenticate(binary, user, 'right');
   assert((await node.wait(text.ask(`AUTH ${user} right`))) === 'OK', 'The user must sign in');
   return { binary, text, isRevoked: false };
 }

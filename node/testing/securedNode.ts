@@ -184,7 +184,7 @@ export class SecuredNode {
     return 'served';
   }
 
-  async signIn(client: SimBinaryClient, user: string, password: string): Promise<void> {
+  async authenticate(client: SimBinaryClient, user: string, password: string): Promise<void> {
     const start = startScram(user, 'nonce');
     const say = (message: Uint8Array) =>
       this.wait(client.call(APIS.Authenticate, { mechanism: MECHANISM, message }));

@@ -66,9 +66,12 @@ export class EvictionPlan {
   add({ record, settings }: VisitedPartition): void {
     if (!mayEvict(settings)) return;
     const { isStoreHealthy } = this.#situation;
-    const isCrowded =
+    const isNearSegmentLimit =
       this.#metadata.segments.size > (1 - SPARE_SEGMENTS_SHARE) * maxSegmentsAt(this.#metadata);
-    const retention = { ...localRetentionOf(settings), ...(isCrowded && { sizeBytes: 0 }) };
+    const retention = {
+      ...localRetentionOf(settings),
+      ...(isNearSegmentLimit && { sizeBytes: 0 }),
+    };
     const last = isStoreHealthy ? this.#lastDue(record, retention) : null;
     if (last !== null) this.#evict(last);
     if (this.#lackingBytes.size === 0) return;

@@ -23,7 +23,7 @@ export interface TieringSettings {
   /** 0: only a backup that an administrator asks for has a cut. */
   readonly cutIntervalMs: number;
   /** For how long cuts that lack the end of a partition are abandoned. */
-  readonly cutPatienceMs: number;
+  readonly cutWaitMs: number;
   /** The pause between two searches for a second writer. The same in every cluster. */
   readonly ownerCheckMs: number;
   readonly backupIntervalMs: number;
@@ -45,7 +45,7 @@ export const OBJECT_SIZES = {
   tailBytes: 8 * MIB,
 } as const;
 /** Or other times. */
-export const BACKUP_TIMES = { cutPatienceMs: 30_000, ownerCheckMs: 10_000 } as const;
+export const BACKUP_TIMES = { cutWaitMs: 30_000, ownerCheckMs: 10_000 } as const;
 
 /** What the parts of tiered storage share. */
 export interface TieringContext {

@@ -41,8 +41,8 @@ const BUGS: TrialBugs = {
   },
   DeletedUnderBackup: {
     file: `${BACKUP}/garbageCollection.ts`,
-    find: 'settleTombstones(options, { backup, heir }, nowMs)',
-    replace: 'settleTombstones(options, { backup: backups.at(-2), heir }, nowMs)',
+    find: 'settleTombstones(options, { backup, successor }, nowMs)',
+    replace: 'settleTombstones(options, { backup: backups.at(-2), successor }, nowMs)',
     trial: 'retention deletes',
   },
   AttemptsShareKey: {

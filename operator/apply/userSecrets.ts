@@ -43,7 +43,7 @@ interface Login {
   readonly password: string;
 }
 
-interface Circumstances {
+interface SecretContext {
   /** The CA of the cluster; '' without TLS. */
   readonly ca: string;
   /** Whether the cluster has the user. Without a Secret of the operator, it keeps its password. */
@@ -72,7 +72,7 @@ export class UserSecrets {
   async passwordOf(
     cluster: WalrusCluster,
     user: WalrusUser,
-    { ca, isThere, recall }: Circumstances,
+    { ca, isThere, recall }: SecretContext,
   ): Promise<UserPassword | NoPassword | null> {
     const { password: given } = user.spec;
     const secretName = given?.secretName ?? ownSecretOf(user);

@@ -99,7 +99,7 @@ export class SecurityKeeper {
   /** @returns false if it has to be tried again. */
   async #keepUser(observed: Observed): Promise<boolean> {
     const { cluster } = observed;
-    const password = this.#options.access.clients(cluster)?.signIn?.password;
+    const password = this.#options.access.clients(cluster)?.credentials?.password;
     const host = leaderOf(observed);
     if (cluster.spec.paused || !hasAccessControl(cluster)) return true;
     if (password === undefined || host === null) return true;

@@ -109,7 +109,7 @@ export class TopicReconciler {
     if ('retryMs' in place) {
       const { why, retryMs } = place;
       if (why?.[1] === 'ClusterNotFound') for (const topic of leaving) deleted.forget(topic);
-      if (why !== null) await this.#tellAll(topics, why);
+      if (why !== null) await this.#reportAll(topics, why);
       return retryMs;
     }
     const { cluster, addresses, access } = place;
@@ -125,7 +125,7 @@ export class TopicReconciler {
     admin: TopicAdmin,
     given: ClusterTopics & { readonly cluster: WalrusCluster },
   ): Promise<number> {
-    const untold = new Set(given.topics);
+    const unreported = new Set(given.topics);
     const { paused } = given.cluster.spec;
     let areSettled = true;
     try {
@@ -144,12 +144,12 @@ export class TopicReconciler {
         if (denial !== undefined) await this.#writeStatus(topic, ['False', 'NotGranted', denial]);
         else if (holder !== topic) await this.#writeStatus(topic, declaredTwice(holder));
         else if (!(await this.#reconcileTopic(admin, visit))) areSettled = false;
-        untold.delete(topic);
+        unreported.delete(topic);
       }
       return areSettled ? this.#options.resyncMs : RETRY_MS;
     } catch (error) {
       if (!isWalrusError(error) || !isSilence(error)) throw error;
-      await this.#tellAll([...untold], ['Unknown', 'ClusterUnreachable', error.message]);
+      await this.#reportAll([...unreported], ['Unknown', 'ClusterUnreachable', error.message]);
       return RETRY_MS;
     }
   }
@@ -293,7 +293,7 @@ export class TopicReconciler {
     deleted.forget(topic);
   }
 
-  async #tellAll(topics: readonly WalrusTopic[], judgement: TopicJudgement): Promise<void> {
+  async #reportAll(topics: readonly WalrusTopic[], judgement: TopicJudgement): Promise<void> {
     for (const topic of topics) await this.#writeStatus(topic, judgement);
   }
 

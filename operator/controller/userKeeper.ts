@@ -44,10 +44,10 @@ export interface Visit {
   readonly ca: string;
   readonly known: KnownUsers;
   /** The users that are not reported yet, by UID, with their latest status. */
-  readonly untold: Map<string, WalrusUser>;
+  readonly unreported: Map<string, WalrusUser>;
   /** The passwords that the operator has generated for users beside the cluster, by name. */
   readonly generated: Map<string, string>;
-  canSignIn(user: string, password: string): Promise<boolean>;
+  canAuthenticate(user: string, password: string): Promise<boolean>;
 }
 
 interface Outcome extends UserFacts {
@@ -76,7 +76,7 @@ export class UserKeeper {
   async keep(visit: Visit, declared: WalrusUser): Promise<boolean> {
     const { user, problems } = withinGrant(visit.cluster, declared);
     const latest = (): WalrusUser => ({
-      ...(visit.untold.get(user.metadata.uid) ?? user),
+      ...(visit.unreported.get(user.metadata.uid) ?? user),
       spec: user.spec,
     });
     try {
@@ -133,7 +133,7 @@ export class UserKeeper {
     const name = userNameOf(user);
     const recall = async (): Promise<string | null> => {
       const former = generated.get(name);
-      if (former !== undefined && (await visit.canSignIn(name, former))) return former;
+      if (former !== undefined && (await visit.canAuthenticate(name, former))) return former;
       generated.delete(name);
       return null;
     };
@@ -162,7 +162,7 @@ export class UserKeeper {
 
   /** @returns what the cluster has then. */
   async #change(
-    { admin, known, untold }: Visit,
+    { admin, known, unreported }: Visit,
     user: WalrusUser,
     extent: 'all' | 'restrict' = 'all',
   ): Promise<FoundUser> {
@@ -173,7 +173,7 @@ export class UserKeeper {
     const change = extent === 'all' ? whole : restrictionOf(whole);
     if (change === null) return before;
     const status = statusBefore(user, change, clock.wallMs());
-    untold.set(user.metadata.uid, await this.#reports.write(user, status));
+    unreported.set(user.metadata.uid, await this.#reports.write(user, status));
     const { add, remove, limits } = change;
     assertHeld(term);
     try {

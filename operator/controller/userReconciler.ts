@@ -15,7 +15,7 @@ import { Ledger } from '../apply/ledger.ts';
 import { UserSecrets } from '../apply/userSecrets.ts';
 import { namesOf } from '../desired/names.ts';
 import { isSilence } from '../observe/topicClient.ts';
-import { type ConnectUsers, type UserClient, canSignIn } from '../observe/userClient.ts';
+import { type ConnectUsers, type UserClient, canAuthenticate } from '../observe/userClient.ts';
 import { type UserOwner, admitUsers } from '../plan/grants/teamUsers.ts';
 import { nameConflict } from '../plan/security/identities.ts';
 import { type KnownUsers, userHolders } from '../plan/security/users.ts';
@@ -65,10 +65,10 @@ export class UserReconciler {
     const { lease, resyncMs } = this.#options;
     const place = reach(given, lease, given.users[0]);
     if ('retryMs' in place) {
-      if (place.why !== null) await this.#tellAll(given.users, place.why);
+      if (place.why !== null) await this.#reportAll(given.users, place.why);
       return place.retryMs;
     }
-    await this.#tellAll(given.users.filter(isOperator), ['False', 'Reserved', RESERVED]);
+    await this.#reportAll(given.users.filter(isOperator), ['False', 'Reserved', RESERVED]);
     const users = given.users.filter((user) => !isOperator(user));
     const { cluster } = place;
     const managed = await this.#secrets.managed(cluster);
@@ -76,11 +76,11 @@ export class UserReconciler {
     if ((managed?.size ?? 0) + owners.entries.size + users.length === 0) return null;
     if (managed === null) {
       const message = `The Secret ${namesOf(cluster).users} belongs to something else. Delete it, or give the WalrusCluster another name`;
-      await this.#tellAll(users, ['False', 'SecretUnusable', message]);
+      await this.#reportAll(users, ['False', 'SecretUnusable', message]);
       return resyncMs;
     }
     if (!cluster.spec.paused) return await this.#visit(place, { ...given, users, managed, owners });
-    await this.#tellAll(users, ['Unknown', 'ClusterPaused', PAUSED]);
+    await this.#reportAll(users, ['Unknown', 'ClusterPaused', PAUSED]);
     return null;
   }
 
@@ -90,7 +90,7 @@ export class UserReconciler {
 
   async #visit({ cluster, addresses, access }: Reachable, declared: Declarations): Promise<number> {
     const { connect } = this.#options;
-    const untold = new Map(declared.users.map((user) => [user.metadata.uid, user]));
+    const unreported = new Map(declared.users.map((user) => [user.metadata.uid, user]));
     const passwords = await this.#ledger<string>(cluster, namesOf(cluster).passwords);
     const client = await connect(addresses, access);
     try {
@@ -99,11 +99,11 @@ export class UserReconciler {
         cluster,
         admin: client.admin,
         ca: access.tls?.ca ?? '',
-        untold,
+        unreported,
         known,
         generated: new Map([...passwords.entries].filter(([name]) => known.names.has(name))),
-        canSignIn: (user, password) =>
-          canSignIn(connect, addresses, { ...access, signIn: { user, password } }),
+        canAuthenticate: (user, password) =>
+          canAuthenticate(connect, addresses, { ...access, credentials: { user, password } }),
       };
       visit = { ...visit, known: await this.#enforceGrants(visit, declared) };
       visit = { ...visit, known: await this.#deleteGone(visit, declared.managed) };
@@ -112,7 +112,10 @@ export class UserReconciler {
       return areSettled ? this.#options.resyncMs : RETRY_MS;
     } catch (error) {
       if (!isWalrusError(error) || !isSilence(error)) throw error;
-      await this.#tellAll([...untold.values()], ['Unknown', 'ClusterUnreachable', error.message]);
+      await this.#reportAll(
+        [...unreported.values()],
+        ['Unknown', 'ClusterUnreachable', error.message],
+      );
       return RETRY_MS;
     } finally {
       client.abort();
@@ -135,7 +138,7 @@ export class UserReconciler {
       const reason = denial === undefined ? 'Refused' : 'NotGranted';
       const found = { rules: [], limits: {} };
       await this.#keeper.writeStatus(user, ['False', reason, denial ?? problem ?? ''], { found });
-      visit.untold.delete(uid);
+      visit.unreported.delete(uid);
     }
     return known;
   }
@@ -145,14 +148,14 @@ export class UserReconciler {
    * @returns what the cluster still has.
    */
   async #deleteGone(visit: Visit, managed: ReadonlyMap<string, string>): Promise<KnownUsers> {
-    const { cluster, untold } = visit;
+    const { cluster, unreported } = visit;
     let { known } = visit;
     const holders = holdersOf(visit);
     const leaving = [...holders].filter(
       ([, user]) => user.spec.deletionPolicy === 'Delete' && !isOfTeam(user),
     );
     const wanted = new Map(leaving.map(([name, { metadata }]) => [name, metadata.uid]));
-    const gone = new Map([...managed].filter(([, uid]) => !untold.has(uid)));
+    const gone = new Map([...managed].filter(([, uid]) => !unreported.has(uid)));
     const noted = new Map([...wanted, ...gone]);
     await this.#secrets.manage(cluster, { before: managed, after: noted });
     for (const name of gone.keys()) {
@@ -165,7 +168,7 @@ export class UserReconciler {
 
   /** @returns whether all users are as far as they can come. */
   async #keepAll(visit: Visit): Promise<boolean> {
-    const users = [...visit.untold.values()];
+    const users = [...visit.unreported.values()];
     const holders = holdersOf(visit);
     let areSettled = true;
     for (const user of users) {
@@ -175,12 +178,12 @@ export class UserReconciler {
       else if (holder !== user)
         await this.#keeper.writeStatus(user, ['False', 'DeclaredTwice', twice(holder)]);
       else if (!(await this.#keeper.keep(visit, user))) areSettled = false;
-      visit.untold.delete(user.metadata.uid);
+      visit.unreported.delete(user.metadata.uid);
     }
     return areSettled;
   }
 
-  async #tellAll(users: readonly WalrusUser[], judgement: UserJudgement): Promise<void> {
+  async #reportAll(users: readonly WalrusUser[], judgement: UserJudgement): Promise<void> {
     for (const user of users) await this.#keeper.writeStatus(user, judgement);
   }
 }
@@ -193,8 +196,8 @@ function isOperator(user: WalrusUser): boolean {
 }
 
 /** An object never manages, or deletes, a user of another kind. */
-function holdersOf({ cluster, known, untold }: Visit): ReadonlyMap<string, WalrusUser> {
-  const users = [...untold.values()];
+function holdersOf({ cluster, known, unreported }: Visit): ReadonlyMap<string, WalrusUser> {
+  const users = [...unreported.values()];
   return userHolders(users.filter((user) => nameConflict(cluster, user, known.names) === null));
 }
 

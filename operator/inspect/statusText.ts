@@ -130,7 +130,7 @@ function verdict(cluster: WalrusCluster, type: string): string {
   if (condition === null) return 'unknown';
   const { status, reason, message } = condition;
   if (status === 'True') return message === '' ? 'yes' : `yes. ${message}`;
-  const why = [reason, untold(cluster, message)].filter((text) => text !== '');
+  const why = [reason, unreported(cluster, message)].filter((text) => text !== '');
   return `${status === 'False' ? 'no' : 'unknown'}: ${why.join('. ')}`;
 }
 
@@ -141,21 +141,21 @@ function underWay(
   if (operation === undefined) return [['in progress', 'nothing']];
   const { step, startedAt, blockedBy } = operation;
   const row = ['in progress', `${step} (for ${ageOf(nowMs - Date.parse(startedAt))})`];
-  const isUntold = blockedBy !== undefined && untold(cluster, blockedBy) !== '';
-  return isUntold ? [row, ['blocked by', blockedBy]] : [row];
+  const isUnreported = blockedBy !== undefined && unreported(cluster, blockedBy) !== '';
+  return isUnreported ? [row, ['blocked by', blockedBy]] : [row];
 }
 
 function others(cluster: WalrusCluster): readonly (readonly string[])[] {
   return Object.entries(OTHERS).flatMap(([type, usual]) => {
     const condition = conditionOf(cluster, type);
     if (condition === null || condition.status === usual) return [];
-    const message = untold(cluster, condition.message);
+    const message = unreported(cluster, condition.message);
     return [[type, message === '' ? condition.reason : `${condition.reason}: ${message}`]];
   });
 }
 
 /** What the top of the screen does not say yet: several conditions may name the same cause. */
-function untold(cluster: WalrusCluster, text: string): string {
+function unreported(cluster: WalrusCluster, text: string): string {
   const told = conditionOf(cluster, 'Ready')?.message ?? '';
   if (told.includes(text)) return '';
   const cause = cluster.status?.operation?.blockedBy ?? '';

@@ -27,7 +27,7 @@ export interface AdminAccess {
 export interface ClientAccess {
   readonly tls: Trust | null;
   /** null: as the environment of the operator says. */
-  readonly signIn: { readonly user: string; readonly password: string } | null;
+  readonly credentials: { readonly user: string; readonly password: string } | null;
 }
 
 const PLAIN: AdminAccess = { tls: null, token: '' };
@@ -54,10 +54,10 @@ export class ClusterAccess {
     }
     // A client learns the addresses of all nodes, and speaks to all of them in the same way.
     const hasTls = ca !== '' && running.every(({ tls }) => tls.clients !== 'Disabled');
-    const signIn = password === '' ? null : { user: OPERATOR_USER, password };
+    const credentials = password === '' ? null : { user: OPERATOR_USER, password };
     this.#clusters.set(keyOf(cluster), {
       addresses: running.map(({ ip }) => ip),
-      client: { tls: hasTls ? trust : null, signIn },
+      client: { tls: hasTls ? trust : null, credentials },
     });
   }
 

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { lastWords } from './exitReason.ts';
+import { exitReason } from './exitReason.ts';
 
 test.each([
   ['{"message":"cut', ''],
@@ -15,5 +15,5 @@ test.each([
   ['exec: walrus: not found', 'exec: walrus: not found'],
   ['', ''],
 ])('the reason in %j', (log, said) => {
-  expect(lastWords(log)).toBe(said === '' ? log.trim() : said);
+  expect(exitReason(log)).toBe(said === '' ? log.trim() : said);
 });

@@ -8,7 +8,7 @@ const FAILURE = /^walrus: (?<said>.+)$/;
 /** The first line of an uncaught error. */
 const ERROR = /^(?:Uncaught )?(?<said>[\w.]*Error\b.*)$/;
 
-export function lastWords(log: string): string {
+export function exitReason(log: string): string {
   const lines = log
     .split('\n')
     .map((line) => line.trim())

@@ -1,7 +1,7 @@
 /** What is wrong with a pod, from its status: in one word, and in the words of Kubernetes. */
 import { cutText } from '../api/text.ts';
 import { NODE } from '../desired/names.ts';
-import { lastWords } from './exitReason.ts';
+import { exitReason } from './exitReason.ts';
 import type { ContainerEnd, PodView } from './types.ts';
 
 interface Terminated {
@@ -131,7 +131,7 @@ export function lastEndOf(status: PodStatus): ContainerEnd | null {
   return {
     exitCode,
     reason,
-    words: oneLine(lastWords(message), WORDS_BYTES_MAX),
+    words: oneLine(exitReason(message), WORDS_BYTES_MAX),
     isLost: isLost(end),
   };
 }

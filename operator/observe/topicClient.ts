@@ -23,8 +23,8 @@ export interface TopicClient {
   abort(): void;
 }
 
-/** As `walrus` signs in: with $WALRUS_USER and $WALRUS_PASSWORD. */
-function signIn(): Pick<ClientOptions, 'user' | 'password'> {
+/** As `walrus` authenticates: with $WALRUS_USER and $WALRUS_PASSWORD. */
+function readEnvCredentials(): Pick<ClientOptions, 'user' | 'password'> {
   const { WALRUS_USER: user = '', WALRUS_PASSWORD: password = '' } = process.env;
   return user === '' ? {} : { user, password };
 }
@@ -42,11 +42,11 @@ const FIRST_CONTACT_MS = 5000;
 /** For topics, users and mirrors. */
 export const connectTopics = (
   addresses: readonly string[],
-  { tls, signIn: own }: ClientAccess,
+  { tls, credentials }: ClientAccess,
 ): Promise<Client> =>
   connect({
     addresses,
-    ...(own ?? signIn()),
+    ...(credentials ?? readEnvCredentials()),
     ...(tls === null ? {} : { tls }),
     clientName: 'walrus-operator',
     requestTimeoutMs: REQUEST_TIMEOUT_MS,

@@ -26,7 +26,7 @@ export type ConnectUsers = (
 ) => Promise<UserClient>;
 
 /** Tries the credentials of `access`. @throws {WalrusError} if the cluster does not answer. */
-export async function canSignIn(
+export async function canAuthenticate(
   connect: ConnectUsers,
   addresses: readonly string[],
   access: ClientAccess,

@@ -28,7 +28,7 @@ import { replicatedAndSpread } from './hosts/hostVerdict.ts';
 
 export type PlannedCondition = Omit<Condition, 'lastTransitionTime'>;
 const NOT_BEGUN = 'The cluster has not started yet';
-const UNTOLD = 'Nodes respond, but none of them knows the state of the cluster';
+const STATE_UNKNOWN = 'Nodes respond, but none of them knows the state of the cluster';
 const LOOK_BETWEEN = 'Check the pods and the network policies between them and the operator';
 const LOOK_AT_ACCESS = 'The network works: check spec.security and the Secrets of the cluster';
 const IN_PROGRESS = {
@@ -216,7 +216,7 @@ function available(situation: Situation): Judgement<'Available'> {
   const { cluster, problem } = observed.admin;
   if (bootstrapDisk === null) return ['False', 'NotBootstrapped', NOT_BEGUN];
   if (cluster === null)
-    return ['Unknown', 'NodesUnreachable', (problem ?? UNTOLD) + recoveryAdvice(situation)];
+    return ['Unknown', 'NodesUnreachable', (problem ?? STATE_UNKNOWN) + recoveryAdvice(situation)];
   if (leader === null)
     return [
       'False',
@@ -245,7 +245,7 @@ function degraded(situation: Situation, operation: Operation | null): Judgement<
   const { observed, places, bootstrapDisk } = situation;
   const { cluster, problem } = observed.admin;
   if (bootstrapDisk === null) return ['Unknown', 'NotBootstrapped', NOT_BEGUN];
-  if (cluster === null) return ['Unknown', 'NodesUnreachable', problem ?? UNTOLD];
+  if (cluster === null) return ['Unknown', 'NodesUnreachable', problem ?? STATE_UNKNOWN];
   const down = downNodes(situation).filter((nodeId) => !isNew(situation, operation, nodeId));
   if (down.length > 0) {
     const step = whatIsDone(situation, operation, down);

@@ -156,13 +156,13 @@ export function toldOutside({ observed, places }: Situation): Judgement<'Listene
       if (why !== null) return ['False', 'Pending', why];
     }
   }
-  const untold = places.filter(({ ordinal, member }) => {
+  const unadvertised = places.filter(({ ordinal, member }) => {
     const wanted = listeners.map(({ name }) => name);
     const isDue = listenerOrders(observed).some((order) => order.ordinal === ordinal);
     return isDue || wanted.some((name) => member?.listeners?.[name] === undefined);
   });
-  if (untold.length === 0) return ['True', 'Told', ''];
-  const nodes = untold.map(({ ordinal }) => ordinal).join(', ');
+  if (unadvertised.length === 0) return ['True', 'Told', ''];
+  const nodes = unadvertised.map(({ ordinal }) => ordinal).join(', ');
   return [
     'False',
     'NotTold',

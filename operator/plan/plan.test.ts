@@ -354,7 +354,7 @@ describe('a plan', () => {
     cluster.hostless.add(2);
     cluster.losePod(2);
     expect(conditionOf(pass(cluster, 2), 'Degraded')).toBe('True NodesDown');
-    cluster.nodes.isCredulous = true;
+    cluster.nodes.hasStaleStatus = true;
     expect(conditionOf(pass(cluster, 2), 'Degraded')).toBe('True NodesDown');
     cluster.hostless.clear();
     expect(conditionOf(settle(cluster), 'Degraded')).toBe('False AsWanted');
@@ -414,7 +414,7 @@ describe('a plan', () => {
 
   test('a node that serves but is unready is restarted first, when the nodes allow it', () => {
     const cluster = new ModelCluster(3);
-    cluster.sickImages.add('sick');
+    cluster.unreadyImages.add('sick');
     settle(cluster);
     cluster.change({ image: 'sick' });
     for (let i = 0; i < 20; i++) {

@@ -145,7 +145,7 @@ export function isPaused({ observed }: Situation): boolean {
  * The pod has no host, and none to return to. It would take the host of a pod that is restarted.
  * That pod, whose volume is there, could then not come back.
  */
-export function isHomeless({ observed }: Situation, { ordinal, pod, member }: Place): boolean {
+export function needsHost({ observed }: Situation, { ordinal, pod, member }: Place): boolean {
   if (pod !== null && (pod.phase !== 'Pending' || pod.nodeName !== null)) return false;
   const claim = observed.claims.find((candidate) => candidate.ordinal === ordinal);
   const neverJoined = observed.admin.cluster !== null && member === null;
@@ -156,9 +156,9 @@ export function isHomeless({ observed }: Situation, { ordinal, pod, member }: Pl
  * The pod that would take the host of a restarted one. Before the cluster has started, that does no
  * harm.
  */
-export function homelessPlace(situation: Situation): Place | null {
+export function findPlaceWithoutHost(situation: Situation): Place | null {
   if (situation.bootstrapDisk === null) return null;
-  return situation.places.find((place) => isHomeless(situation, place)) ?? null;
+  return situation.places.find((place) => needsHost(situation, place)) ?? null;
 }
 
 /** A pod of the new revision that does not run; null if none is known. */

@@ -1,15 +1,15 @@
 /**
- * Planted bugs of the operator: each breaks one of its promises, to show that the stories notice.
+ * Planted bugs of the operator: each breaks one of its promises, to show that the scenarios notice.
  */
 import type { SourceChange } from '../../base/testing/plant.ts';
 import { CONSENT_BUGS } from './consentBugs.ts';
 import { HOST_BUGS } from './hostBugs.ts';
 import { NO_DISK_NEEDED, POOL_BUGS } from './poolBugs.ts';
 
-export type StoryName =
-  | (typeof CONSENT_BUGS)[number]['story']
-  | (typeof HOST_BUGS)[number]['story']
-  | (typeof POOL_BUGS)[number]['story']
+export type ScenarioName =
+  | (typeof CONSENT_BUGS)[number]['scenario']
+  | (typeof HOST_BUGS)[number]['scenario']
+  | (typeof POOL_BUGS)[number]['scenario']
   | 'boundMeanwhile'
   | 'changedMinds'
   | 'cutOff'
@@ -36,7 +36,7 @@ export type StoryName =
 export interface OperatorBug {
   readonly name: string;
   /** Which finds it. */
-  readonly story: StoryName;
+  readonly scenario: ScenarioName;
   readonly what: string;
   /** Any of these shows it. */
   readonly foundBy: readonly string[];
@@ -56,7 +56,7 @@ const NOT_ASKED_AGAIN: SourceChange = {
 export const OPERATOR_BUGS: readonly OperatorBug[] = [
   {
     name: 'RollIgnoresCanRestart',
-    story: 'refused',
+    scenario: 'refused',
     what: 'a roll restarts a node that the nodes refuse to let go',
     foundBy: ['NoRefusedRestart'],
     changes: [
@@ -70,33 +70,33 @@ export const OPERATOR_BUGS: readonly OperatorBug[] = [
   },
   {
     name: 'RollTakesTheLeader',
-    story: 'undisturbed',
+    scenario: 'undisturbed',
     what: 'the metadata leader is restarted without handing over',
     foundBy: ['LeaderMovesFirst'],
     changes: [
       {
         file: 'operator/plan/rollout/rolling.ts',
-        find: 'if (ordinal === term.leader && hasHeir(situation, ordinal))',
+        find: 'if (ordinal === term.leader && hasSuccessor(situation, ordinal))',
         replace: 'if (ordinal < 0)',
       },
     ],
   },
   {
     name: 'TransfersWithoutHeir',
-    story: 'plans',
+    scenario: 'plans',
     what: 'the only voter is asked for ever to hand over what nobody can take',
     foundBy: ['Converges'],
     changes: [
       {
         file: 'operator/plan/rollout/rolling.ts',
-        find: 'if (ordinal === term.leader && hasHeir(situation, ordinal))',
+        find: 'if (ordinal === term.leader && hasSuccessor(situation, ordinal))',
         replace: 'if (ordinal === term.leader && situation.places.length > 1)',
       },
     ],
   },
   {
     name: 'NewPodsAreMoved',
-    story: 'startingAgain',
+    scenario: 'startingAgain',
     what: 'a pod that is made anew while a change is stopped gets what does not run',
     foundBy: ['StopsWhereItFails'],
     changes: [
@@ -110,7 +110,7 @@ export const OPERATOR_BUGS: readonly OperatorBug[] = [
   },
   {
     name: 'RecoversOntoFailure',
-    story: 'startingAgain',
+    scenario: 'startingAgain',
     what: 'a node that starts again is moved to a revision that does not run',
     foundBy: ['StopsWhereItFails'],
     changes: [
@@ -123,7 +123,7 @@ export const OPERATOR_BUGS: readonly OperatorBug[] = [
   },
   {
     name: 'RecoversWherePulled',
-    story: 'startingAgain',
+    scenario: 'startingAgain',
     what: 'a node whose image cannot be pulled for long is moved to a revision that does not run',
     foundBy: ['StopsWhereItFails'],
     changes: [
@@ -136,7 +136,7 @@ export const OPERATOR_BUGS: readonly OperatorBug[] = [
   },
   {
     name: 'RecoversOntoHanging',
-    story: 'hanging',
+    scenario: 'hanging',
     what: 'a node that starts again is moved to a revision that is not seen to run',
     foundBy: ['StopsWhereItFails'],
     changes: [
@@ -149,7 +149,7 @@ export const OPERATOR_BUGS: readonly OperatorBug[] = [
   },
   {
     name: 'NextOneTooEarly',
-    story: 'hanging',
+    scenario: 'hanging',
     what: 'a node is moved to a revision that another one is only about to try',
     foundBy: ['StopsWhereItFails'],
     changes: [
@@ -162,7 +162,7 @@ export const OPERATOR_BUGS: readonly OperatorBug[] = [
   },
   {
     name: 'FailureForgotten',
-    story: 'startingAgain',
+    scenario: 'startingAgain',
     what: 'a revision whose container runs for a moment between two crashes is taken for one that runs',
     foundBy: ['FailureStaysTold'],
     changes: [
@@ -175,7 +175,7 @@ export const OPERATOR_BUGS: readonly OperatorBug[] = [
   },
   {
     name: 'RecoversWhilePaused',
-    story: 'startingAgain',
+    scenario: 'startingAgain',
     what: 'a node that starts again is upgraded while upgrades are paused',
     foundBy: ['PausedRestartsNobody'],
     changes: [
@@ -188,7 +188,7 @@ export const OPERATOR_BUGS: readonly OperatorBug[] = [
   },
   {
     name: 'ReadyTooEarly',
-    story: 'plans',
+    scenario: 'plans',
     what: 'a change that is only written is called Ready',
     foundBy: ['ReadyIsTrue'],
     changes: [
@@ -201,14 +201,14 @@ export const OPERATOR_BUGS: readonly OperatorBug[] = [
   },
   {
     name: 'VerdictNotAskedAgain',
-    story: 'changedMinds',
+    scenario: 'changedMinds',
     what: 'a restart is done on a verdict that is old by then',
     foundBy: ['NoRefusedRestart'],
     changes: [NOT_ASKED_AGAIN],
   },
   {
     name: 'RestartsPastTheBudget',
-    story: 'drained',
+    scenario: 'drained',
     what: 'a restart takes no heed of the drain of a host at the same time',
     foundBy: ['OneAtATime'],
     changes: [
@@ -221,7 +221,7 @@ export const OPERATOR_BUGS: readonly OperatorBug[] = [
   },
   {
     name: 'JoinedMeanwhile',
-    story: 'joinedMeanwhile',
+    scenario: 'joinedMeanwhile',
     what: 'a node that waited to join is restarted for it after it has joined',
     foundBy: ['NoRefusedRestart'],
     changes: [
@@ -234,7 +234,7 @@ export const OPERATOR_BUGS: readonly OperatorBug[] = [
   },
   {
     name: 'BootstrapTwice',
-    story: 'plans',
+    scenario: 'plans',
     what: 'a first node with a new disk begins the cluster again',
     foundBy: ['BeginsOnce'],
     changes: [
@@ -247,7 +247,7 @@ export const OPERATOR_BUGS: readonly OperatorBug[] = [
   },
   {
     name: 'BeginsWithoutNotes',
-    story: 'plans',
+    scenario: 'plans',
     what: 'a cluster begins before its volume claims say so',
     foundBy: ['NotesThatItBegins'],
     changes: [
@@ -260,7 +260,7 @@ export const OPERATOR_BUGS: readonly OperatorBug[] = [
   },
   {
     name: 'StoppingHasBegun',
-    story: 'madeAgain',
+    scenario: 'madeAgain',
     what: 'a node that stops before it has joined is taken for one that knows the cluster',
     foundBy: ['Converges'],
     changes: [
@@ -273,7 +273,7 @@ export const OPERATOR_BUGS: readonly OperatorBug[] = [
   },
   {
     name: 'BeginningForgotten',
-    story: 'forgotten',
+    scenario: 'forgotten',
     what: 'a cluster whose annotation is lost is taken for one that has not begun',
     foundBy: ['BeginsOnce', 'GrowsWhole'],
     changes: [
@@ -286,7 +286,7 @@ export const OPERATOR_BUGS: readonly OperatorBug[] = [
   },
   {
     name: 'NotesNotRead',
-    story: 'madeAgain',
+    scenario: 'madeAgain',
     what: 'volumes of a cluster that had begun are taken for fresh ones',
     foundBy: ['BeginsOnce'],
     changes: [
@@ -304,7 +304,7 @@ export const OPERATOR_BUGS: readonly OperatorBug[] = [
   },
   {
     name: 'BeginsUnasked',
-    story: 'madeAgain',
+    scenario: 'madeAgain',
     what: 'volumes without a note are taken for fresh ones before all of their nodes have said so',
     foundBy: ['BeginsOnce'],
     changes: [
@@ -317,7 +317,7 @@ export const OPERATOR_BUGS: readonly OperatorBug[] = [
   },
   {
     name: 'StatusEachPass',
-    story: 'undisturbed',
+    scenario: 'undisturbed',
     what: 'the status is written although nothing of it has changed',
     foundBy: ['IdleWritesNothing'],
     changes: [
@@ -330,7 +330,7 @@ export const OPERATOR_BUGS: readonly OperatorBug[] = [
   },
   {
     name: 'AppliesEachPass',
-    story: 'undisturbed',
+    scenario: 'undisturbed',
     what: 'children are applied although they are as they should be',
     foundBy: ['Converges', 'IdleWritesNothing'],
     changes: [
@@ -343,7 +343,7 @@ export const OPERATOR_BUGS: readonly OperatorBug[] = [
   },
   {
     name: 'SizeFromMembers',
-    story: 'undisturbed',
+    scenario: 'undisturbed',
     what: 'the wanted size is what members are seen',
     foundBy: ['Converges', 'NeverShrinks'],
     changes: [
@@ -357,7 +357,7 @@ export const OPERATOR_BUGS: readonly OperatorBug[] = [
   },
   {
     name: 'FenceIgnored',
-    story: 'hung',
+    scenario: 'hung',
     what: 'an operator that does not hold the lease any more writes on',
     foundBy: ['DeposedWritesNothing', 'NoRefusedRestart'],
     changes: [
@@ -370,7 +370,7 @@ export const OPERATOR_BUGS: readonly OperatorBug[] = [
   },
   {
     name: 'LeaseTakenAtOnce',
-    story: 'undisturbed',
+    scenario: 'undisturbed',
     what: 'the lease of another is taken before it has expired',
     foundBy: ['DeposedWritesNothing'],
     changes: [
@@ -383,7 +383,7 @@ export const OPERATOR_BUGS: readonly OperatorBug[] = [
   },
   {
     name: 'ApplyResetsReplicas',
-    story: 'undisturbed',
+    scenario: 'undisturbed',
     what: 'the generic apply of the StatefulSet sets its replicas',
     foundBy: ['GrowsWhole', 'NeverShrinks'],
     changes: [
@@ -396,7 +396,7 @@ export const OPERATOR_BUGS: readonly OperatorBug[] = [
   },
   {
     name: 'MadeWithOneReplica',
-    story: 'orphaned',
+    scenario: 'orphaned',
     what: 'a StatefulSet that is made again around its pods begins with one of them',
     foundBy: ['NeverShrinks'],
     changes: [
@@ -409,7 +409,7 @@ export const OPERATOR_BUGS: readonly OperatorBug[] = [
   },
   {
     name: 'ReplicasTakenBack',
-    story: 'orphaned',
+    scenario: 'orphaned',
     what: 'the replicas with which a StatefulSet was made are owned by nobody once it is applied without them',
     foundBy: ['NeverShrinks'],
     changes: [
@@ -422,7 +422,7 @@ export const OPERATOR_BUGS: readonly OperatorBug[] = [
   },
   {
     name: 'TakesVolumesBack',
-    story: 'fewer',
+    scenario: 'fewer',
     what: 'a place is taken back although its pod has had a volume',
     foundBy: ['NeverShrinks'],
     changes: [
@@ -435,7 +435,7 @@ export const OPERATOR_BUGS: readonly OperatorBug[] = [
   },
   {
     name: 'TakesMembersBack',
-    story: 'fewer',
+    scenario: 'fewer',
     what: 'any last place is taken back, whoever is there',
     foundBy: ['NeverShrinks'],
     changes: [
@@ -448,7 +448,7 @@ export const OPERATOR_BUGS: readonly OperatorBug[] = [
   },
   {
     name: 'RemovesWhatIsLeaving',
-    story: 'smaller',
+    scenario: 'smaller',
     what: 'a node that still has data is removed while it is leaving',
     foundBy: ['NeverShrinks'],
     changes: [
@@ -467,7 +467,7 @@ export const OPERATOR_BUGS: readonly OperatorBug[] = [
   },
   {
     name: 'NotReadyIsLost',
-    story: 'hostsLost',
+    scenario: 'hostsLost',
     what: 'a disk is given up although its host only does not answer',
     foundBy: ['GivesUpOnlyLost'],
     changes: [
@@ -480,7 +480,7 @@ export const OPERATOR_BUGS: readonly OperatorBug[] = [
   },
   {
     name: 'GivesUpTwoAtOnce',
-    story: 'hostsLost',
+    scenario: 'hostsLost',
     what: 'two hosts are gone at once, and their disks are given up',
     foundBy: ['GivesUpOnlyLost'],
     changes: [
@@ -499,7 +499,7 @@ export const OPERATOR_BUGS: readonly OperatorBug[] = [
   },
   {
     name: 'GivesUpAtOnce',
-    story: 'hostsLost',
+    scenario: 'hostsLost',
     what: 'a disk is given up before its host had the time to come back',
     foundBy: ['GivesUpOnlyLost'],
     changes: [
@@ -512,20 +512,20 @@ export const OPERATOR_BUGS: readonly OperatorBug[] = [
   },
   {
     name: 'HostTaken',
-    story: 'hostWanted',
+    scenario: 'hostWanted',
     what: 'a pod is restarted while another one waits for a host, which takes its',
     foundBy: ['KeepsItsHost'],
     changes: [
       {
         file: 'operator/plan/rollout/rolling.ts',
-        find: 'if (homeless !== null) return hostWanted(situation, ordinal, homeless);',
-        replace: 'if (homeless?.ordinal === 0) return hostWanted(ordinal, homeless);',
+        find: 'if (unscheduled !== null) return hostWanted(situation, ordinal, unscheduled);',
+        replace: 'if (unscheduled?.ordinal === 0) return hostWanted(ordinal, unscheduled);',
       },
     ],
   },
   {
     name: 'BoundMeanwhile',
-    story: 'boundMeanwhile',
+    scenario: 'boundMeanwhile',
     what: 'a place is taken back although its pod has found a host meanwhile',
     foundBy: ['NeverShrinks'],
     changes: [
@@ -538,7 +538,7 @@ export const OPERATOR_BUGS: readonly OperatorBug[] = [
   },
   {
     name: 'GrowsBeforeCaughtUp',
-    story: 'undisturbed',
+    scenario: 'undisturbed',
     what: 'a node is added while another one has not caught up',
     foundBy: ['GrowsWhole'],
     changes: [
@@ -551,7 +551,7 @@ export const OPERATOR_BUGS: readonly OperatorBug[] = [
   },
   {
     name: 'VotersBeforeNodes',
-    story: 'plans',
+    scenario: 'plans',
     what: 'more voters are asked for before the nodes are there, and whole',
     foundBy: ['VotersAreThere'],
     changes: [
@@ -564,7 +564,7 @@ export const OPERATOR_BUGS: readonly OperatorBug[] = [
   },
   {
     name: 'NotReadyServesNothing',
-    story: 'cutOff',
+    scenario: 'cutOff',
     what: 'a pod that is not ready is taken for one that serves nothing',
     foundBy: ['NoRefusedRestart'],
     changes: [
@@ -577,7 +577,7 @@ export const OPERATOR_BUGS: readonly OperatorBug[] = [
   },
   {
     name: 'ExpiredWatchGoesOn',
-    story: 'troubled',
+    scenario: 'troubled',
     what: 'a watch that has expired is taken up where it was, for ever',
     foundBy: ['Converges'],
     changes: [
@@ -590,7 +590,7 @@ export const OPERATOR_BUGS: readonly OperatorBug[] = [
   },
   {
     name: 'VolumeGoesWhileCopiesLack',
-    story: 'renewed',
+    scenario: 'renewed',
     what: 'a node gives up its volume before the one before it has all its copies again',
     foundBy: ['OneCopyMissing'],
     changes: [
@@ -613,7 +613,7 @@ export const OPERATOR_BUGS: readonly OperatorBug[] = [
   },
   {
     name: 'VolumeGoesBeforeItsCopies',
-    story: 'renewed',
+    scenario: 'renewed',
     what: 'a node gives up its volume although the others could take its copies before',
     foundBy: ['EmptiesFirst'],
     changes: [
@@ -626,7 +626,7 @@ export const OPERATOR_BUGS: readonly OperatorBug[] = [
   },
   {
     name: 'RollsDuringMove',
-    story: 'moved',
+    scenario: 'moved',
     what: 'a rollout restarts a pod that cannot return to its old host',
     foundBy: ['KeepsAllReplicas'],
     changes: [
@@ -639,7 +639,7 @@ export const OPERATOR_BUGS: readonly OperatorBug[] = [
   },
   {
     name: 'MovesBeforeCopying',
-    story: 'moved',
+    scenario: 'moved',
     what: 'a node gets its new volume while it is still being emptied',
     foundBy: ['KeepsAllReplicas'],
     changes: [
@@ -652,7 +652,7 @@ export const OPERATOR_BUGS: readonly OperatorBug[] = [
   },
   {
     name: 'MoveCompleteEarly',
-    story: 'moved',
+    scenario: 'moved',
     what: 'a move is reported as complete while nodes are on old volumes',
     foundBy: ['CompleteIsTrue'],
     changes: [
@@ -665,7 +665,7 @@ export const OPERATOR_BUGS: readonly OperatorBug[] = [
   },
   {
     name: 'ClaimIgnored',
-    story: 'sideBySide',
+    scenario: 'sideBySide',
     what: 'an operator acts on a cluster that another installation looks after',
     foundBy: ['OneInstallationActs'],
     changes: [
@@ -678,7 +678,7 @@ export const OPERATOR_BUGS: readonly OperatorBug[] = [
   },
   {
     name: 'ClaimTakenOver',
-    story: 'sideBySide',
+    scenario: 'sideBySide',
     what: 'of two installations that claim a cluster at once, the later one takes it from the other',
     foundBy: ['OneInstallationActs'],
     changes: [
@@ -691,7 +691,7 @@ export const OPERATOR_BUGS: readonly OperatorBug[] = [
   },
   {
     name: 'SilentWatchLives',
-    story: 'troubled',
+    scenario: 'troubled',
     what: 'a watch that says nothing is waited for, for ever',
     foundBy: ['Converges'],
     changes: [

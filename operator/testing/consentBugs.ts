@@ -2,7 +2,7 @@
 export const CONSENT_BUGS = [
   {
     name: 'GrantsAnyTopicName',
-    story: 'teamOverreaches',
+    scenario: 'teamOverreaches',
     what: "a team creates a topic with another team's prefix",
     foundBy: ['StaysWithinGrant'],
     changes: [
@@ -15,7 +15,7 @@ export const CONSENT_BUGS = [
   },
   {
     name: 'AdoptsWithoutConsent',
-    story: 'teamOverreaches',
+    scenario: 'teamOverreaches',
     what: "a team adopts and deletes an administrator's topic",
     foundBy: ['StaysWithinGrant'],
     changes: [
@@ -28,7 +28,7 @@ export const CONSENT_BUGS = [
   },
   {
     name: 'SharedTopicIsWritable',
-    story: 'teamOverreaches',
+    scenario: 'teamOverreaches',
     what: 'a team writes to one of its readTopics',
     foundBy: ['StaysWithinGrant'],
     changes: [
@@ -41,7 +41,7 @@ export const CONSENT_BUGS = [
   },
   {
     name: 'GrantsForeignServiceAccount',
-    story: 'teamOverreaches',
+    scenario: 'teamOverreaches',
     what: "a team manages another namespace's ServiceAccount",
     foundBy: ['StaysWithinGrant'],
     changes: [
@@ -54,7 +54,7 @@ export const CONSENT_BUGS = [
   },
   {
     name: 'WithdrawalKeepsUsers',
-    story: 'teamOverreaches',
+    scenario: 'teamOverreaches',
     what: 'users outlive their grant',
     foundBy: ['StaysWithinGrant'],
     changes: [
@@ -67,7 +67,7 @@ export const CONSENT_BUGS = [
   },
   {
     name: 'DeletesWithoutGrant',
-    story: 'teamOverreaches',
+    scenario: 'teamOverreaches',
     what: 'a team deletes a topic after its grant was withdrawn',
     foundBy: ['StaysWithinGrant'],
     changes: [
@@ -80,7 +80,7 @@ export const CONSENT_BUGS = [
   },
   {
     name: 'GivesUpDoubtfulVolume',
-    story: 'doubtfulVolumeVanishes',
+    scenario: 'doubtfulVolumeVanishes',
     what: "a volume is given up unasked by any driver's label",
     foundBy: ['WaitsForConsent'],
     changes: [

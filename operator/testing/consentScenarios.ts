@@ -65,4 +65,4 @@ async function teamOverreaches(): Promise<void> {
   check(world.topicNames, 'shop-new,shop-old');
 }
 
-export const CONSENT_STORIES = { doubtfulVolumeVanishes, teamOverreaches } as const;
+export const CONSENT_SCENARIOS = { doubtfulVolumeVanishes, teamOverreaches } as const;

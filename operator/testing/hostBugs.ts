@@ -3,7 +3,7 @@
 export const HOST_BUGS = [
   {
     name: 'BudgetCountsHostOfPods',
-    story: 'without an operator, drains take one pod',
+    scenario: 'without an operator, drains take one pod',
     what: 'the budget allows as many evictions as a host has pods',
     foundBy: ['OneAtATime', 'OneHostAtATime'],
     changes: [
@@ -16,7 +16,7 @@ export const HOST_BUGS = [
   },
   {
     name: 'VacatesUncordonedHost',
-    story: 'neither a cordon nor an unschedulable pod is a drain',
+    scenario: 'neither a cordon nor an unschedulable pod is a drain',
     what: 'an unschedulable pod takes down the rest of its host',
     foundBy: ['StopsOnlyDrained'],
     changes: [
@@ -29,7 +29,7 @@ export const HOST_BUGS = [
   },
   {
     name: 'VacatesBesideDownNode',
-    story: 'a drain waits for a node on another host',
+    scenario: 'a drain waits for a node on another host',
     what: 'a drain is completed while a node on another host is down',
     foundBy: ['OneHostAtATime'],
     changes: [
@@ -52,7 +52,7 @@ export const HOST_BUGS = [
   },
   {
     name: 'VacatesDuringRefill',
-    story: 'a drain waits for a refill',
+    scenario: 'a drain waits for a refill',
     what: 'a drain is completed while another host is being refilled',
     foundBy: ['OneCopyMissing'],
     changes: [
@@ -65,7 +65,7 @@ export const HOST_BUGS = [
   },
   {
     name: 'VacatesCriticalHost',
-    story: 'a host with most voters is not drained',
+    scenario: 'a host with most voters is not drained',
     what: 'a critical host is not recognized behind its zone',
     foundBy: ['KeepsQuorum'],
     changes: [
@@ -78,7 +78,7 @@ export const HOST_BUGS = [
   },
   {
     name: 'OpensBudgetBeforeSpread',
-    story: 'a host with most voters is not drained',
+    scenario: 'a host with most voters is not drained',
     what: 'a drain begins that cannot be completed',
     foundBy: ['SignalsAreTrue', 'SpreadsFirst'],
     changes: [
@@ -91,7 +91,7 @@ export const HOST_BUGS = [
   },
   {
     name: 'RestartsCriticalHost',
-    story: 'a host with most voters restarts pod by pod',
+    scenario: 'a host with most voters restarts pod by pod',
     what: 'nodes restart together because each of them alone may',
     foundBy: ['KeepsQuorum'],
     changes: [
@@ -105,7 +105,7 @@ export const HOST_BUGS = [
   },
   {
     name: 'TriesRevisionOnWholeHost',
-    story: 'a failing revision stops one pod',
+    scenario: 'a failing revision stops one pod',
     what: 'an unproven revision goes to a whole host',
     foundBy: ['StopsWhereItFails'],
     changes: [
@@ -114,7 +114,7 @@ export const HOST_BUGS = [
   },
   {
     name: 'SlowPodKeepsOldRevision',
-    story: 'a pod that is slow to stop restarts once',
+    scenario: 'a pod that is slow to stop restarts once',
     what: 'only the first pod of a host is waited for',
     foundBy: ['RestartsOnce'],
     changes: [
@@ -127,7 +127,7 @@ export const HOST_BUGS = [
   },
   {
     name: 'GivesUpHostDuringRefill',
-    story: 'a second lost host waits for the refill',
+    scenario: 'a second lost host waits for the refill',
     what: 'the disks of a second host are given up during a refill',
     foundBy: ['OneCopyMissing'],
     changes: [
@@ -140,7 +140,7 @@ export const HOST_BUGS = [
   },
   {
     name: 'CrowdsRemainingHosts',
-    story: 'replicas wait for a late replacement host',
+    scenario: 'replicas wait for a late replacement host',
     what: 'all disks of a host are given up before there is a new one',
     foundBy: ['KeepsHostsApart'],
     changes: [
@@ -153,7 +153,7 @@ export const HOST_BUGS = [
   },
   {
     name: 'VacatesLeader',
-    story: 'without an operator, drains take one pod',
+    scenario: 'without an operator, drains take one pod',
     what: 'the metadata leader stops with its host without handing over',
     foundBy: ['LeaderMovesFirst'],
     changes: [

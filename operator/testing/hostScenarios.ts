@@ -1,4 +1,4 @@
-/** What whole operators do with several nodes per host. As in poolStories.ts. */
+/** What whole operators do with several nodes per host. As in poolScenarios.ts. */
 import { NAME, PoolTrial } from './poolTrial.ts';
 import type { PoolOptions } from './poolTrial.ts';
 import { NAMESPACE } from './world.ts';
@@ -83,7 +83,7 @@ async function refillingHost(): Promise<PoolTrial> {
   return trial;
 }
 
-export const HOST_STORIES = {
+export const HOST_SCENARIOS = {
   async 'without an operator, drains take one pod'(): Promise<void> {
     const trial = await onSharedHosts();
     trial.killOperator();

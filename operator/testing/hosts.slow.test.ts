@@ -4,7 +4,7 @@ import { effort } from '../../base/testing/effort.ts';
 import {
   HOST_A,
   HOST_B,
-  HOST_STORIES,
+  HOST_SCENARIOS,
   down,
   hostsUpgraded,
   onSharedHosts,
@@ -14,10 +14,10 @@ import { NAME, PoolTrial } from './poolTrial.ts';
 import type { PoolOptions } from './poolTrial.ts';
 
 const MINUTE_MS = 60_000;
-const STORY_MS_MAX = 600_000;
+const SCENARIO_MS_MAX = 600_000;
 const KILLS_EVERY = effort(11, 1);
 
-test.each(Object.entries(HOST_STORIES))('%s', (_name, story) => story());
+test.each(Object.entries(HOST_SCENARIOS))('%s', (_name, scenario) => scenario());
 
 test.each<PoolOptions>([
   { replacement: 'Reimage' },
@@ -30,7 +30,7 @@ test.each<PoolOptions>([
   async (options) => {
     expect(await hostsUpgraded(options)).toBeGreaterThan(10);
   },
-  STORY_MS_MAX,
+  SCENARIO_MS_MAX,
 );
 
 test(
@@ -40,7 +40,7 @@ test(
     expect(count).toBeGreaterThan(10);
     for (let index = 1; index <= count; index += KILLS_EVERY) await hostsUpgraded({}, index);
   },
-  STORY_MS_MAX,
+  SCENARIO_MS_MAX,
 );
 
 test.each<[PoolOptions, string]>([
@@ -62,7 +62,7 @@ test(
       await trial.healed(2);
     }
   },
-  STORY_MS_MAX,
+  SCENARIO_MS_MAX,
 );
 
 test('a paused cluster lets a drain finish', async () => {

@@ -8,7 +8,7 @@ const NAME = 'sea';
 const SETTLE_MS = 900_000;
 const TELL_MS = 60_000;
 /** Of real time, on a busy machine. */
-const STORY_MS_MAX = 60_000;
+const SCENARIO_MS_MAX = 60_000;
 
 type External = NonNullable<NonNullable<WalrusClusterSpec['listeners']>['external']>;
 
@@ -93,7 +93,7 @@ test(
       ['nodes', '', 'admin'].map((end) => (end === '' ? NAME : `${NAME}-${end}`)),
     );
   },
-  STORY_MS_MAX,
+  SCENARIO_MS_MAX,
 );
 
 test(
@@ -123,7 +123,7 @@ test(
       'dns.example.com/name': 'node-2.example.com',
     });
   },
-  STORY_MS_MAX,
+  SCENARIO_MS_MAX,
 );
 
 test(
@@ -148,5 +148,5 @@ test(
     expect(world.nodePortOf('sea')).toBe(30_070);
     expect(world.restartsCount).toBe(restartsCount);
   },
-  STORY_MS_MAX,
+  SCENARIO_MS_MAX,
 );

@@ -1,5 +1,5 @@
 /**
- * Plants a bug (`--bug NAME`), puts operators through the story that finds it, and prints which
+ * Plants a bug (`--bug NAME`), puts operators through the scenario that finds it, and prints which
  * property did not hold: a process of its own for each bug, since it is planted while modules are
  * loaded. A failure counts as found only if the same runs pass without the bug, which a second
  * process checks (`--clean RUNS`).
@@ -8,7 +8,7 @@ import { spawnSync } from 'node:child_process';
 import { parseArgs } from 'node:util';
 import { plant } from '../../base/testing/plant.ts';
 import { OPERATOR_BUGS } from './bugs.ts';
-import type { StoryName } from './bugs.ts';
+import type { ScenarioName } from './bugs.ts';
 
 const PLAN_RUNS = 6000;
 const SEEDS = 40;
@@ -19,9 +19,9 @@ if (bug === undefined) throw new Error(`There is no bug ${values.bug}`);
 const isClean = values.clean !== undefined;
 if (!isClean) plant(bug.changes);
 
-async function tell(name: StoryName): Promise<void> {
+async function runScenario(name: ScenarioName): Promise<void> {
   // Nothing that a bug may be planted in is loaded before.
-  const stories = await import('./scenarios.ts');
+  const scenarios = await import('./scenarios.ts');
   const volumes = await import('./volumeScenarios.ts');
   const pool = await import('./poolScenarios.ts');
   const hosts = await import('./hostScenarios.ts');
@@ -31,16 +31,16 @@ async function tell(name: StoryName): Promise<void> {
   const runs = await import('../plan/testing/randomRuns.ts');
   const scripted = await import('../plan/testing/scripted.ts');
   const removals = await import('../plan/testing/removals.ts');
-  const told: Readonly<Record<StoryName, () => unknown>> = {
+  const told: Readonly<Record<ScenarioName, () => unknown>> = {
     plans: () => runs.checkPlans({ numRuns: Number(values.clean ?? PLAN_RUNS), seed: 1 }),
     startingAgain: () => (['Rolling', 'Paused'] as const).forEach(scripted.checkStartingAgain),
     refused: scripted.checkRefused,
     cutOff: scripted.checkCutOff,
-    undisturbed: stories.undisturbed,
-    joinedMeanwhile: stories.joinedMeanwhile,
-    hung: stories.hung,
-    orphaned: stories.orphaned,
-    boundMeanwhile: () => stories.takenBack(true),
+    undisturbed: scenarios.undisturbed,
+    joinedMeanwhile: scenarios.joinedMeanwhile,
+    hung: scenarios.hung,
+    orphaned: scenarios.orphaned,
+    boundMeanwhile: () => scenarios.takenBack(true),
     fewer: scripted.checkFewer,
     forgotten: scripted.checkForgotten,
     hanging: scripted.checkHanging,
@@ -57,31 +57,31 @@ async function tell(name: StoryName): Promise<void> {
     },
     hostsLost: removals.checkHostsLost,
     poolKeepsRecords: () => pool.poolUpgraded({ only: 'NoRecordLost' }),
-    ...consent.CONSENT_STORIES,
-    ...hosts.HOST_STORIES,
-    ...unattended.UNATTENDED_STORIES,
+    ...consent.CONSENT_SCENARIOS,
+    ...hosts.HOST_SCENARIOS,
+    ...unattended.UNATTENDED_SCENARIOS,
     forcedOut: pool.forcedOut,
     crashLoopDrained: pool.crashLoopDrained,
     lastReplicaUnready: pool.lastReplicaUnready,
     rolledWhileClosed: pool.rolledWhileClosed,
-    troubled: () => eachSeed(stories.troubled),
-    changedMinds: () => eachSeed(stories.changedMinds),
-    drained: () => eachSeed(stories.drained),
-    sideBySide: () => eachSeed(stories.sideBySide),
+    troubled: () => eachSeed(scenarios.troubled),
+    changedMinds: () => eachSeed(scenarios.changedMinds),
+    drained: () => eachSeed(scenarios.drained),
+    sideBySide: () => eachSeed(scenarios.sideBySide),
   };
   await told[name]();
 }
 
 /** Fails as fast-check does: with the number of runs, and the failure as the cause. */
-async function eachSeed(story: (seed: number) => Promise<void>): Promise<void> {
+async function eachSeed(scenario: (seed: number) => Promise<void>): Promise<void> {
   for (let seed = 1; seed <= Number(values.clean ?? SEEDS); seed += 1) {
-    await story(seed).catch((cause: unknown) => {
+    await scenario(seed).catch((cause: unknown) => {
       throw new Error(`Property failed after ${seed} tests`, { cause });
     });
   }
 }
 
-/** Repeats the story up to the run that has failed. That process prints its own failure. */
+/** Repeats the scenario up to the run that has failed. That process prints its own failure. */
 function passesWithoutBug(failure: string): boolean {
   const [, runs = '1'] = /^Property failed after (\d+) tests/.exec(failure) ?? [];
   const args = [...process.execArgv, ...process.argv.slice(1), '--clean', runs];
@@ -89,7 +89,7 @@ function passesWithoutBug(failure: string): boolean {
 }
 
 try {
-  await tell(bug.story);
+  await runScenario(bug.scenario);
   process.stdout.write('all properties hold\n');
 } catch (error) {
   if (isClean) throw error;

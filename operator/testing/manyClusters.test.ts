@@ -11,7 +11,7 @@ const IDLE_MS = 300_000;
  * each step.
  */
 const WRITES_MAX = 60;
-const STORY_MS_MAX = 60_000;
+const SCENARIO_MS_MAX = 60_000;
 
 /**
  * What is asked in idle time: the lease by each of two, every two seconds, and watches that are
@@ -47,6 +47,6 @@ describe('two operators with many clusters', () => {
         NAMES.length,
       );
     },
-    STORY_MS_MAX,
+    SCENARIO_MS_MAX,
   );
 });

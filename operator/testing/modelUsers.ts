@@ -34,7 +34,7 @@ export class ModelUsers {
   /** A connection of one process. */
   connect(
     addresses: readonly string[],
-    world: ConnectingWorld & Pick<ClientAccess, 'signIn'>,
+    world: ConnectingWorld & Pick<ClientAccess, 'credentials'>,
     onAct: (what: string, nodes: ModelNodes) => void,
   ): UserClient {
     const askNodes = modelConnection(addresses, world);
@@ -50,7 +50,7 @@ export class ModelUsers {
       abort: () => undefined,
       admin: {
         listTopics: async () => {
-          const { user = '', password } = world.signIn ?? {};
+          const { user = '', password } = world.credentials ?? {};
           if (await ask(({ passwords }) => passwords.get(user) === password)) return [];
           throw new WalrusError('AUTHENTICATION_FAILED', 'Wrong user name or password');
         },

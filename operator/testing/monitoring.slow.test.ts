@@ -10,7 +10,7 @@ import { NAMESPACE, World } from './world.ts';
 const NAME = 'sea';
 const MINUTE_MS = 60_000;
 /** Of real time, on a busy machine. */
-const STORY_MS_MAX = 60_000;
+const SCENARIO_MS_MAX = 60_000;
 const BOTH = { podMonitor: true, prometheusRule: true };
 
 /** @param answer - What the API server says to requests for these kinds; null: what is there. */
@@ -43,7 +43,7 @@ function objects(world: World): readonly string[] {
   );
 }
 
-jest.setTimeout(STORY_MS_MAX);
+jest.setTimeout(SCENARIO_MS_MAX);
 
 describe('an operator', () => {
   test('continues without an API that is missing, and notices when it comes and goes', async () => {

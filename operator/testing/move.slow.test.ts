@@ -9,7 +9,7 @@ import { classesOf } from './volumeScenarios.ts';
 import { NAMESPACE, World } from './world.ts';
 
 const MINUTE_MS = 60_000;
-const STORY_MS_MAX = 300_000;
+const SCENARIO_MS_MAX = 300_000;
 /** An operator is killed after the first write, and after each so many-th from there. */
 const KILLS_EVERY = effort(19, 1);
 const CANCELS_EVERY_MS = effort(19_000, 1000);
@@ -46,7 +46,7 @@ test(
     expect(count).toBeGreaterThan(20);
     for (let index = 1; index <= count; index += KILLS_EVERY) await moved(index);
   },
-  STORY_MS_MAX,
+  SCENARIO_MS_MAX,
 );
 
 test('the rollout of the new placement waits for a slow move', async () => {
@@ -81,7 +81,7 @@ test(
       await sea.completed();
     }
   },
-  STORY_MS_MAX,
+  SCENARIO_MS_MAX,
 );
 
 test('a cluster that is created with the annotation has nothing to move', async () => {
@@ -152,7 +152,7 @@ test.each([2, 4])(
     await sea.completed();
     expect(sea.volumes).toHaveLength(3);
   },
-  STORY_MS_MAX,
+  SCENARIO_MS_MAX,
 );
 
 test('a move is not complete until the first nodes have a template that changed on the way', async () => {

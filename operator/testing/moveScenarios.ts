@@ -1,4 +1,4 @@
-/** What whole operators do when a cluster moves to other hosts. As in stories.ts. */
+/** What whole operators do when a cluster moves to other hosts. As in scenarios.ts. */
 import { MOVE_ANNOTATION, requestedMove } from '../api/move.ts';
 import { KIND } from '../api/walrusCluster.ts';
 import type { WalrusClusterSpec } from '../api/walrusCluster.ts';
@@ -27,7 +27,7 @@ export class MovingCluster {
   readonly nodes: ModelNodes;
   /** The size of the new pool. */
   newHosts = Infinity;
-  /** False once the story itself takes a node away, or lets a rollout do so. */
+  /** False once the scenario itself takes a node away, or lets a rollout do so. */
   isUndisturbed = true;
   #oldVolumes: readonly string[] = [];
 

@@ -25,7 +25,7 @@ import {
   undisturbed,
 } from './scenarios.ts';
 
-const STORIES_MS_MAX = 300_000;
+const SCENARIOS_MS_MAX = 300_000;
 const HUNTS_MS_MAX = 900_000;
 /** An operator is killed after the first write, and after each so many-th from there. */
 const KILLS_EVERY = effort(40, 1);
@@ -33,7 +33,7 @@ const TROUBLED_SEEDS = effort(2, 40);
 const CHANGED_MINDS_SEEDS = effort(1, 5);
 const DRAINED_SEEDS = effort(1, 5);
 const SIDE_BY_SIDE_SEEDS = effort(1, 10);
-/** The short form hunts the first bug of every so many-th story. */
+/** The short form hunts the first bug of every so many-th scenario. */
 const HUNTED_EVERY = 10;
 
 describe('operators', () => {
@@ -63,7 +63,7 @@ describe('operators', () => {
       const { writes } = await undisturbed();
       for (let index = 1; index <= writes; index += KILLS_EVERY) await killedAfterWrite(index);
     },
-    STORIES_MS_MAX,
+    SCENARIOS_MS_MAX,
   );
 
   test(
@@ -71,19 +71,19 @@ describe('operators', () => {
     async () => {
       for (const seed of testSeeds(TROUBLED_SEEDS)) await troubled(seed);
     },
-    STORIES_MS_MAX,
+    SCENARIOS_MS_MAX,
   );
 
-  test('do nothing more after hanging while another became the leader', hung, STORIES_MS_MAX);
+  test('do nothing more after hanging while another became the leader', hung, SCENARIOS_MS_MAX);
 
-  test('restart no node that has joined meanwhile', joinedMeanwhile, STORIES_MS_MAX);
+  test('restart no node that has joined meanwhile', joinedMeanwhile, SCENARIOS_MS_MAX);
 
   test(
     'never overlap a restart with a host drain',
     async () => {
       for (const seed of testSeeds(DRAINED_SEEDS)) await drained(seed);
     },
-    STORIES_MS_MAX,
+    SCENARIOS_MS_MAX,
   );
 
   test(
@@ -91,18 +91,18 @@ describe('operators', () => {
     async () => {
       for (const seed of testSeeds(SIDE_BY_SIDE_SEEDS)) await sideBySide(seed);
     },
-    STORIES_MS_MAX,
+    SCENARIOS_MS_MAX,
   );
 
   test.each([
     ['take back a node that finds no host', false],
     ['take back no node that has found a host meanwhile', true],
-  ])('%s', (_, isLate) => takenBack(isLate), STORIES_MS_MAX);
+  ])('%s', (_, isLate) => takenBack(isLate), SCENARIOS_MS_MAX);
 
   test(
     'recreate a StatefulSet whose pods were orphaned, without losing one',
     orphaned,
-    STORIES_MS_MAX,
+    SCENARIOS_MS_MAX,
   );
 
   test(
@@ -110,12 +110,12 @@ describe('operators', () => {
     async () => {
       for (const seed of testSeeds(CHANGED_MINDS_SEEDS)) await changedMinds(seed);
     },
-    STORIES_MS_MAX,
+    SCENARIOS_MS_MAX,
   );
 });
 
 /**
- * What the stories say about a planted bug: in a process of its own, since it is planted while
+ * What the scenarios say about a planted bug: in a process of its own, since it is planted while
  * modules are loaded.
  */
 function hunt(name: string, cache: string): Promise<string> {
@@ -127,9 +127,11 @@ function hunt(name: string, cache: string): Promise<string> {
 }
 
 describe('planted bugs of the operator', () => {
-  const stories = OPERATOR_BUGS.map(({ story }) => story);
-  const firstOfStory = OPERATOR_BUGS.filter(({ story }, index) => stories.indexOf(story) === index);
-  const some = firstOfStory.filter((_, index) => index % HUNTED_EVERY === 0);
+  const scenarios = OPERATOR_BUGS.map(({ scenario }) => scenario);
+  const firstOfScenario = OPERATOR_BUGS.filter(
+    ({ scenario }, index) => scenarios.indexOf(scenario) === index,
+  );
+  const some = firstOfScenario.filter((_, index) => index % HUNTED_EVERY === 0);
   const hunted = effort(some, OPERATOR_BUGS);
   const hunts = hunted.values();
   /** Compiled modules: all but what a bug is planted in is the same for all processes. */

@@ -12,7 +12,7 @@ import { NAMESPACE, World } from './world.ts';
 
 const NAME = 'sea';
 /** Of real time, on a busy machine. */
-const STORY_MS_MAX = 60_000;
+const SCENARIO_MS_MAX = 60_000;
 const SETTLE_MS = 300_000;
 /**
  * Asked for by the API server, of whoever makes an object that blocks the deletion of its owner.
@@ -117,6 +117,6 @@ describe('the roles of the chart', () => {
       const needed = [...(await asked()), BY_ADMISSION];
       expect([...granted()].sort()).toEqual(needed.sort());
     },
-    STORY_MS_MAX,
+    SCENARIO_MS_MAX,
   );
 });

@@ -15,7 +15,7 @@ import { NAME, PoolTrial } from './poolTrial.ts';
 import type { PoolOptions } from './poolTrial.ts';
 
 const MINUTE_MS = 60_000;
-const STORY_MS_MAX = 600_000;
+const SCENARIO_MS_MAX = 600_000;
 const KILLS_EVERY = effort(19, 3);
 
 test.each<PoolOptions>([
@@ -32,7 +32,7 @@ test.each<PoolOptions>([
     expect(count).toBeGreaterThan(10);
     for (let index = 1; index <= count; index += KILLS_EVERY) await poolUpgraded(options, index);
   },
-  STORY_MS_MAX,
+  SCENARIO_MS_MAX,
 );
 
 test.each<PoolOptions>([{}, { replacement: 'Reimage' }, { isOld: true }])(

@@ -12,7 +12,7 @@ export const NO_DISK_NEEDED: SourceChange = {
 export const POOL_BUGS = [
   {
     name: 'BudgetIsAlwaysOne',
-    story: 'poolKeepsRecords',
+    scenario: 'poolKeepsRecords',
     what: 'as up to release 0.5.0, a ready pod on an empty disk lets the next host be replaced',
     foundBy: ['NoRecordLost'],
     changes: [
@@ -26,21 +26,21 @@ export const POOL_BUGS = [
   },
   {
     name: 'AdmitsBeforeBudgetIsObserved',
-    story: 'crashLoopDrained',
+    scenario: 'crashLoopDrained',
     what: 'an empty disk is admitted in the pass that closes the budget',
     foundBy: ['ClosesBudgetFirst'],
     changes: [{ file: BUDGET, find: 'return isObserved && metadata', replace: 'return metadata' }],
   },
   {
     name: 'GivesUpDiskDuringRefill',
-    story: 'forcedOut',
+    scenario: 'forcedOut',
     what: 'a second disk is given up while the first is being refilled',
     foundBy: ['OneCopyMissing'],
     changes: [NO_DISK_NEEDED],
   },
   {
     name: 'EvictsUnreadyLastReplica',
-    story: 'lastReplicaUnready',
+    scenario: 'lastReplicaUnready',
     what: 'any stuck pod may be evicted',
     foundBy: ['NoRecordLost'],
     changes: [
@@ -53,21 +53,21 @@ export const POOL_BUGS = [
   },
   {
     name: 'CrashLoopBlocksDrains',
-    story: 'crashLoopDrained',
+    scenario: 'crashLoopDrained',
     what: 'no stuck pod may be evicted',
     foundBy: ['Converges'],
     changes: [{ file: BUDGET, find: "? 'UnreadyOnly' :", replace: "? 'Closed' :" }],
   },
   {
     name: 'RolloutEvictsUnderClosedBudget',
-    story: 'rolledWhileClosed',
+    scenario: 'rolledWhileClosed',
     what: 'a rollout waits for a budget that never opens',
     foundBy: ['Converges'],
     changes: [{ file: BUDGET, find: 'isWithinBudget: false', replace: 'isWithinBudget: true' }],
   },
   {
     name: 'AvailableWithoutRecords',
-    story: 'lastReplicaUnready',
+    scenario: 'lastReplicaUnready',
     what: 'Available is True while records are unreadable',
     foundBy: ['SignalsAreTrue'],
     changes: [
@@ -80,7 +80,7 @@ export const POOL_BUGS = [
   },
   {
     name: 'SurvivesOnLastReplica',
-    story: 'lastReplicaUnready',
+    scenario: 'lastReplicaUnready',
     what: 'SurvivesHostLoss is True while one disk has the last replica',
     foundBy: ['SignalsAreTrue'],
     changes: [
@@ -93,7 +93,7 @@ export const POOL_BUGS = [
   },
   {
     name: 'FullyReplicatedOnceReady',
-    story: 'forcedOut',
+    scenario: 'forcedOut',
     what: 'FullyReplicated is True during a refill',
     foundBy: ['SignalsAreTrue'],
     changes: [
@@ -106,7 +106,7 @@ export const POOL_BUGS = [
   },
   {
     name: 'EvictsSoleReplicas',
-    story: 'allCordoned',
+    scenario: 'allCordoned',
     what: 'as in release 0.6.0, topics with one replica do not close the budget',
     foundBy: ['NoRecordLost'],
     changes: [
@@ -119,7 +119,7 @@ export const POOL_BUGS = [
   },
   {
     name: 'ExemptsBeforeEvacuation',
-    story: 'laggardDrained',
+    scenario: 'laggardDrained',
     what: 'a pod may be evicted while its sole replicas are moving',
     foundBy: ['NoRecordLost'],
     changes: [
@@ -132,7 +132,7 @@ export const POOL_BUGS = [
   },
   {
     name: 'ExemptsNeededPod',
-    story: 'drainedBesideLaggard',
+    scenario: 'drainedBesideLaggard',
     what: 'a healthy pod may be evicted while another node lags',
     foundBy: ['OneCopyMissing'],
     changes: [
@@ -150,7 +150,7 @@ export const POOL_BUGS = [
   },
   {
     name: 'TurnNeverEnds',
-    story: 'allCordoned',
+    scenario: 'allCordoned',
     what: 'only the first cordoned host may ever be drained',
     foundBy: ['FinishesUnattended'],
     changes: [
@@ -159,7 +159,7 @@ export const POOL_BUGS = [
   },
   {
     name: 'SoleReplicasBlockHealing',
-    story: 'soleReplicasVanish',
+    scenario: 'soleReplicasVanish',
     what: 'as in release 0.6.0, a topic with one replica keeps a node from getting a new disk',
     foundBy: ['FinishesUnattended'],
     changes: [
@@ -172,7 +172,7 @@ export const POOL_BUGS = [
   },
   {
     name: 'ErasesLastReplicas',
-    story: 'soleReplicasReturn',
+    scenario: 'soleReplicasReturn',
     what: 'a retained volume is erased although no other disk has its records',
     foundBy: ['NoRecordLost'],
     changes: [

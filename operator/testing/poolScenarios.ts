@@ -1,4 +1,4 @@
-/** What whole operators do while a platform replaces their hosts. As in stories.ts. */
+/** What whole operators do while a platform replaces their hosts. As in scenarios.ts. */
 import { NAME, PoolTrial } from './poolTrial.ts';
 import type { PoolOptions } from './poolTrial.ts';
 import { check } from './scenarios.ts';

@@ -3,7 +3,7 @@ import { expect, test } from '@jest/globals';
 import { effort } from '../../base/testing/effort.ts';
 import { hostLost, scaledIn, shrunk } from './removalScenarios.ts';
 
-const STORY_MS_MAX = 300_000;
+const SCENARIO_MS_MAX = 300_000;
 /** An operator is killed after the first write, and after each so many-th from there. */
 const KILLS_EVERY = effort(6, 1);
 
@@ -12,7 +12,7 @@ test(
   async () => {
     expect(await scaledIn()).toHaveLength(5);
   },
-  STORY_MS_MAX,
+  SCENARIO_MS_MAX,
 );
 
 test.each([
@@ -28,10 +28,10 @@ test.each([
   ['a node whose host is gone for good comes back on a new disk', hostLost],
 ])(
   '%s, also when the operator dies after any of its writes',
-  async (_, story) => {
-    const count = await story(0);
+  async (_, scenario) => {
+    const count = await scenario(0);
     expect(count).toBeGreaterThan(3);
-    for (let index = 1; index <= count; index += KILLS_EVERY) await story(index);
+    for (let index = 1; index <= count; index += KILLS_EVERY) await scenario(index);
   },
-  STORY_MS_MAX,
+  SCENARIO_MS_MAX,
 );

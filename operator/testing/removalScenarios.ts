@@ -1,4 +1,4 @@
-/** What whole operators do where nodes go, on purpose or with their hosts. As in stories.ts. */
+/** What whole operators do where nodes go, on purpose or with their hosts. As in scenarios.ts. */
 import type { ModelNodes } from '../plan/testing/nodes.ts';
 import { check } from './scenarios.ts';
 import { NAMESPACE, World } from './world.ts';

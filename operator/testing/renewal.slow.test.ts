@@ -7,7 +7,7 @@ import type { World } from './world.ts';
 
 const NAME = 'sea';
 const MINUTE_MS = 60_000;
-const STORY_MS_MAX = 120_000;
+const SCENARIO_MS_MAX = 120_000;
 /** An operator is killed after the first write, and after each so many-th from there. */
 const KILLS_EVERY = effort(40, 1);
 /** When the spec is changed back, in s. */
@@ -35,13 +35,13 @@ describe.each(WAYS)('nodes get volumes of another StorageClass %s', (_, renewal)
       const count = await renewed(renewal);
       for (let index = 1; index <= count; index += KILLS_EVERY) await renewed(renewal, index);
     },
-    STORY_MS_MAX,
+    SCENARIO_MS_MAX,
   );
 
   test.each(CHANGES.map((s) => [s]))(
     'and the former kind again when the spec is changed back after %i s',
     (s) => changedBack(renewal, s * 1000),
-    STORY_MS_MAX,
+    SCENARIO_MS_MAX,
   );
 });
 

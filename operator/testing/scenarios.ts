@@ -1,5 +1,5 @@
 /**
- * What whole operators are put through. Each story throws an error that begins with the property
+ * What whole operators are put through. Each scenario throws an error that begins with the property
  * that does not hold.
  */
 import { between, chance, pick, SeededRandom } from '../../base/system/random.ts';

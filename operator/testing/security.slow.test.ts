@@ -13,7 +13,7 @@ import type { OperatorProcess } from './world.ts';
 const NAME = 'sea';
 const SETTLE_MS = 900_000;
 /** Of real time, on a busy machine. */
-const STORY_MS_MAX = 60_000;
+const SCENARIO_MS_MAX = 60_000;
 
 type Security = NonNullable<WalrusClusterSpec['security']>;
 type Tls = NonNullable<Security['tls']>;
@@ -127,7 +127,7 @@ describe('TLS', () => {
         before,
       );
     },
-    STORY_MS_MAX,
+    SCENARIO_MS_MAX,
   );
 
   test(
@@ -152,7 +152,7 @@ describe('TLS', () => {
       }
       await world.change(allPorts('Required'));
     },
-    STORY_MS_MAX,
+    SCENARIO_MS_MAX,
   );
 
   test.each<[string, Partial<Tls>]>([
@@ -187,7 +187,7 @@ describe('TLS', () => {
       await world.change(allPorts('Required'));
       expect(state()).toEqual(before);
     },
-    STORY_MS_MAX,
+    SCENARIO_MS_MAX,
   );
 
   test(
@@ -212,7 +212,7 @@ describe('TLS', () => {
       expect(world.server.all('Pod').map(({ metadata }) => metadata.uid)).toEqual(pods);
       expect(world.breaches).toEqual([]);
     },
-    STORY_MS_MAX,
+    SCENARIO_MS_MAX,
   );
 });
 
@@ -270,7 +270,7 @@ test.each([
     const shown = new X509Certificate(world.textOf(`${NAME}-tls`, 'tls.crt'));
     expect(shown.verify(new X509Certificate(ca).publicKey)).toBe(last === 'Retain');
   },
-  STORY_MS_MAX,
+  SCENARIO_MS_MAX,
 );
 
 test(
@@ -294,7 +294,7 @@ test(
     expect((await shown()).checkIP('192.0.2.12')).toBeDefined();
     expect(world.actions).not.toContain('RestartPod');
   },
-  STORY_MS_MAX,
+  SCENARIO_MS_MAX,
 );
 
 test('cert-manager is asked for the advertised IP addresses', () => {

@@ -69,7 +69,7 @@ test.each([
   const first = world.startOperator('a');
   world.apply(NAME, { replicas: 3 });
   await world.settle(NAME, 5 * MINUTE_MS);
-  world.kubernetes.nodesOf(NAMESPACE, NAME).isCredulous = true;
+  world.kubernetes.nodesOf(NAMESPACE, NAME).hasStaleStatus = true;
   loseHosts(world, LOST);
   if (isKilled) {
     world.kill(first);

@@ -5,7 +5,7 @@ import { testSeeds } from '../../base/testing/seeds.ts';
 import { KubeError } from '../kube/api.ts';
 import { FATES, ModelPlatform } from './modelPlatform.ts';
 import { NAME } from './poolTrial.ts';
-import { UNATTENDED_STORIES, upgradedUnattended } from './unattendedScenarios.ts';
+import { UNATTENDED_SCENARIOS, upgradedUnattended } from './unattendedScenarios.ts';
 import { NAMESPACE } from './world.ts';
 
 const MINUTE_MS = 60_000;
@@ -13,7 +13,7 @@ const SEEDS = testSeeds(effort(4, 20));
 
 jest.setTimeout(5 * MINUTE_MS);
 
-test.each(Object.entries(UNATTENDED_STORIES))('%s', (_, story) => story());
+test.each(Object.entries(UNATTENDED_SCENARIOS))('%s', (_, scenario) => scenario());
 
 test.each(SEEDS)('a troubled upgrade finishes: seed %i', (seed) => upgradedUnattended(seed));
 

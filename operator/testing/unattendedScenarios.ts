@@ -1,4 +1,4 @@
-/** Pool upgrades that have to finish with nobody acting. As in stories.ts. */
+/** Pool upgrades that have to finish with nobody acting. As in scenarios.ts. */
 import { SeededRandom, between, chance, pick } from '../../base/system/random.ts';
 import { FATES, ModelPlatform } from './modelPlatform.ts';
 
@@ -83,7 +83,7 @@ async function twoForcedOut(): Promise<void> {
   await platform.healed();
 }
 
-export const UNATTENDED_STORIES = {
+export const UNATTENDED_SCENARIOS = {
   allCordoned: () => allCordoned(),
   allSharedCordoned: () => allCordoned(2),
   laggardDrained: () => drainedBesideLag(2),

@@ -1,4 +1,4 @@
-/** What whole operators do where nodes get other volumes. As in stories.ts. */
+/** What whole operators do where nodes get other volumes. As in scenarios.ts. */
 import type { WalrusCluster } from '../api/walrusCluster.ts';
 import { check } from './scenarios.ts';
 import { NAMESPACE, World } from './world.ts';

@@ -112,9 +112,9 @@ export class World {
       makeVerifiers: (_name, password) => password,
       connectTopics: (addresses) =>
         Promise.resolve(this.topics.connect(addresses, { kubernetes, scheduler, process }, onAct)),
-      connectUsers: (addresses, { signIn }) =>
+      connectUsers: (addresses, { credentials }) =>
         Promise.resolve(
-          this.users.connect(addresses, { kubernetes, scheduler, process, signIn }, onAct),
+          this.users.connect(addresses, { kubernetes, scheduler, process, credentials }, onAct),
         ),
       clock: new SimClock(scheduler, process, { offsetMs: WALL_MS }),
       defaults: { imageRepository: 'walrus', version: '1.0.0' },
@@ -146,7 +146,7 @@ export class World {
 
   /**
    * Kills the operator that makes write `index` from now on, before it hears of it, and starts
-   * another one. Renewals of the lease do not count: there are hundreds in a story that waits.
+   * another one. Renewals of the lease do not count: there are hundreds in a scenario that waits.
    * @param index - From 1; 0: nobody is killed.
    * @returns how many writes there are, as they happen.
    */

@@ -9,11 +9,11 @@ const RECORD_OVERHEAD_BYTES = BATCH_HEADER_BYTES + 64;
 export const REQUEST_OVERHEAD_BYTES = PRODUCE_OVERHEAD_BYTES + RECORD_OVERHEAD_BYTES;
 
 /** The largest batch that a node takes. */
-export function batchRoom(maxFrameBytes: number): number {
+export function largestBatchBytes(maxFrameBytes: number): number {
   return maxFrameBytes - PRODUCE_OVERHEAD_BYTES;
 }
 
 /** The largest record in a batch of so many bytes. */
-export function recordRoom(maxBatchBytes: number): number {
+export function largestRecordBytes(maxBatchBytes: number): number {
   return maxBatchBytes - RECORD_OVERHEAD_BYTES;
 }

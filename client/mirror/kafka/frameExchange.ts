@@ -46,7 +46,8 @@ export class FrameExchange {
         if (this.#pending !== null) this.#stream.write(this.#pending.request);
       },
       onData: (chunk) => this.#receive(chunk),
-      room: () => (this.#target === this.#length ? null : this.#target.subarray(this.#filled)),
+      receiveBuffer: () =>
+        this.#target === this.#length ? null : this.#target.subarray(this.#filled),
       onDrain: () => undefined,
       onClose: (cause) => {
         const message = `The source at ${address} closed the connection`;

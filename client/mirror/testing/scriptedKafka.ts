@@ -171,9 +171,12 @@ export class ScriptedKafka {
 /** Splits the length, and puts the rest where the receiver wants it, as a socket does. */
 function deliver(bytes: Uint8Array, handlers: StreamHandlers): void {
   for (let at = 0; at < bytes.length;) {
-    const room = (handlers.room?.() ?? new Uint8Array(CHUNK_BYTES)).subarray(0, bytes.length - at);
-    room.set(bytes.subarray(at, at + room.length));
-    at += room.length;
-    handlers.onData(room);
+    const receiveBuffer = (handlers.receiveBuffer?.() ?? new Uint8Array(CHUNK_BYTES)).subarray(
+      0,
+      bytes.length - at,
+    );
+    receiveBuffer.set(bytes.subarray(at, at + receiveBuffer.length));
+    at += receiveBuffer.length;
+    handlers.onData(receiveBuffer);
   }
 }

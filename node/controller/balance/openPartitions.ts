@@ -2,7 +2,7 @@
 import type { NodeId, SegmentId } from '../../../base/units.ts';
 import { maxSegmentsAt } from '../../state/limits.ts';
 import type { IndexedMetadata } from '../../state/mutableMetadata.ts';
-import { hasRoomForSegment, segmentsLedBy, unsealedSegment } from '../../state/queries.ts';
+import { canAddSegment, segmentsLedBy, unsealedSegment } from '../../state/queries.ts';
 import type { Metadata, SegmentRecord } from '../../state/types.ts';
 import { replicationOf } from '../liveness/failureDetector.ts';
 import { bestEnsemble, isAvailable } from '../placement/placement.ts';
@@ -89,6 +89,6 @@ function createMoveCheck({ metadata, nodes }: Sources): (key: string) => boolean
     const kind = `${replication.replicas}/${replication.ackQuorum}`;
     const hasPlace = verdicts.get(kind) ?? bestEnsemble(nodes, replication) !== null;
     verdicts.set(kind, hasPlace);
-    return hasPlace && hasRoomForSegment(metadata, segment.topic, segment.partition);
+    return hasPlace && canAddSegment(metadata, segment.topic, segment.partition);
   };
 }

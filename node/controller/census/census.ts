@@ -94,7 +94,7 @@ export class Census {
    * Counts for a decision that cannot be undone, however long it takes. A node counts as reported
    * only if it knows the metadata as of this call.
    */
-  async countAfresh(): Promise<ReplicaCount> {
+  async recount(): Promise<ReplicaCount> {
     const { clock } = this.#options;
     const { lastApplied } = this.#metadata;
     const untilMs = clock.monotonicMs() + REPORT_AGE_MS_MAX;
@@ -114,7 +114,7 @@ export class Census {
    * @throws {WalrusError} REPLICA_UNKNOWN if there are none, but a node has not reported.
    */
   async lostSegments(): Promise<readonly SegmentRest[]> {
-    const { status, lost } = await this.countAfresh();
+    const { status, lost } = await this.recount();
     const [unreported] = status.unreportedNodes;
     if (lost.length > 0 || unreported === undefined) return lost;
     const why = `node ${unreported} has not reported its replicas yet`;

@@ -59,7 +59,8 @@ export function segmentsToRecover(
     }
   }
   for (const segment of recoveringSegments(metadata)) found.set(segment.segmentId, segment);
-  for (const segment of ledInVain(metadata, sessions, nowMs)) found.set(segment.segmentId, segment);
+  for (const segment of findUnleadable(metadata, sessions, nowMs))
+    found.set(segment.segmentId, segment);
   return [...found.values()].sort((a, b) => a.segmentId - b.segmentId);
 }
 
@@ -108,7 +109,7 @@ function isLeaderBypassed(
  * Open segments whose leader cannot continue, as its own node reports. Its replica is damaged, so
  * it can neither serve nor copy the damaged part to others; or it is frozen; or it could not begin.
  */
-function ledInVain(
+function findUnleadable(
   metadata: IndexedMetadata,
   sessions: Sessions,
   nowMs: number,

@@ -39,11 +39,11 @@ describe('the lease of a node that is cut off', () => {
     const scenario = await Scenario.startSpread(9);
     await scenario.cluster.run(afterMs);
     const before = scenario.metadataLeader();
-    const [heir, node] = scenario.cluster.machines.filter((machine) => machine !== before);
+    const [successor, node] = scenario.cluster.machines.filter((machine) => machine !== before);
     const heartbeats = followHeartbeats(node!);
     await scenario.cluster.runUntil(() => heartbeats.answered > 0, 1000);
-    void before.parts!.raft.transferLeadership(heir!.parts!.raft.status().id);
-    await scenario.cluster.runUntil(() => heir!.parts!.metadata.isLeader, 500);
+    void before.parts!.raft.transferLeadership(successor!.parts!.raft.status().id);
+    await scenario.cluster.runUntil(() => successor!.parts!.metadata.isLeader, 500);
     scenario.cluster.network.isolate(node!.address);
     await expectLapsed(scenario, node!);
   });
@@ -56,10 +56,10 @@ describe('the lease of a node that is cut off', () => {
     const node = scenario.leader();
     const minority = machines.filter((machine) => machine === before || machine === node);
     const majority = machines.filter((machine) => !minority.includes(machine));
-    const heir = assertDefined(majority[0], 'There are five');
+    const successor = assertDefined(majority[0], 'There are five');
     // It gets the word, and those who are cut off never hear that it stands.
-    for (const { address } of minority) network.cut(heir.address, address);
-    const { raft } = heir.parts!;
+    for (const { address } of minority) network.cut(successor.address, address);
+    const { raft } = successor.parts!;
     const { id } = raft.status();
     void before.parts!.raft.transferLeadership(id).catch(() => undefined);
     await scenario.cluster.runUntil(() => raft.status().role === 'Candidate', 500);
@@ -140,7 +140,7 @@ test('a recovery that a metadata leader decided before it was deposed never begi
   const scenario = await Scenario.startSpread(9);
   const { cluster } = scenario;
   const deposed = scenario.metadataLeader();
-  const [node, heir] = cluster.machines.filter((machine) => machine !== deposed);
+  const [node, successor] = cluster.machines.filter((machine) => machine !== deposed);
   const ids = ledBy(scenario, node!);
   expect(ids).not.toEqual([]);
   // It does not hear the node. What it proposes from now on waits in its queue until it leads no
@@ -155,9 +155,9 @@ test('a recovery that a metadata leader decided before it was deposed never begi
     return await propose(...proposal);
   };
   await cluster.runUntil(() => queue.length > 0, 3000);
-  void raft.transferLeadership(heir!.parts!.raft.status().id);
+  void raft.transferLeadership(successor!.parts!.raft.status().id);
   await cluster.runUntil(() => node!.parts!.session.isFresh, 3000);
-  for (const goOn of queue.splice(0)) goOn();
+  for (const resume of queue.splice(0)) resume();
   await cluster.run(3000);
   expect(isTaken(scenario, ids)).toBe(false);
 });

@@ -65,10 +65,10 @@ describe('where syncs of the Raft log hang', () => {
     const { disk } = scenario.cluster.machines[nodeOfServer(stuck!.id) - 1]!;
     disk.hangSyncs('raft');
     await scenario.write(20);
-    let heir: number | null = null;
-    void transferLeadership(raft, controller.sessions, null).then((to) => (heir = to));
+    let successor: number | null = null;
+    void transferLeadership(raft, controller.sessions, null).then((to) => (successor = to));
     await scenario.cluster.run(1000);
-    expect(heir).toBe(nodeOfServer(other!.id));
+    expect(successor).toBe(nodeOfServer(other!.id));
   });
 
   test('no other node may restart', async () => {

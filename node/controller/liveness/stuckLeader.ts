@@ -12,7 +12,7 @@ import type { Health } from '../../peers/health/health.ts';
 import { nodeOfServer } from '../../raft/types.ts';
 import type { RaftNode, RaftStatus, ServerId } from '../../raft/types.ts';
 import type { DiskRanks } from './diskRanks.ts';
-import { heirOf } from '../membership.ts';
+import { chooseSuccessor } from '../membership.ts';
 
 export interface StuckLeaderOptions {
   readonly raft: RaftNode;
@@ -43,25 +43,26 @@ export class StuckLeader {
     const isMoving = lastApplied === commitIndex || lastApplied > this.#appliedIndex;
     this.#appliedIndex = lastApplied;
     this.#stuckPasses = isMoving ? 0 : this.#stuckPasses + 1;
-    const heir = this.#heir(status);
-    if (heir === null) return;
+    const successor = this.#successor(status);
+    if (successor === null) return;
     try {
-      await raft.transferLeadership(heir);
+      await raft.transferLeadership(successor);
     } catch (error) {
       if (!isWalrusError(error)) throw error;
       logger.log('info', 'cannot hand over the metadata leadership yet', {
-        heir,
+        heir: successor,
         code: error.code,
       });
     }
   }
 
   /** null while this node continues. */
-  #heir(status: RaftStatus): ServerId | null {
+  #successor(status: RaftStatus): ServerId | null {
     const { timing, disks, health } = this.#options;
     const isSlow = (id: ServerId): boolean =>
       disks.isSlow(nodeId(nodeOfServer(id))) || health.isDegraded(nodeOfServer(id));
-    if (this.#stuckPasses * this.#intervalMs >= timing.sessionTimeoutMs) return heirOf(status);
-    return isSlow(status.id) ? heirOf(status, (id) => !isSlow(id)) : null;
+    if (this.#stuckPasses * this.#intervalMs >= timing.sessionTimeoutMs)
+      return chooseSuccessor(status);
+    return isSlow(status.id) ? chooseSuccessor(status, (id) => !isSlow(id)) : null;
   }
 }

@@ -12,7 +12,7 @@ import { isDispensable } from '../../state/tiering/remoteLog.ts';
 import { replicaBytes } from '../../storage/geometry.ts';
 import { locationOf, onFreestHosts } from './failureDomains.ts';
 import type { Location } from './failureDomains.ts';
-import { hasRoom } from './movePlan.ts';
+import { hasFreeSpace } from './movePlan.ts';
 import type { Space } from './movePlan.ts';
 
 type DiskSpace = Pick<NodeFacts, 'usedBytes' | 'freeBytes' | 'space'>;
@@ -47,7 +47,7 @@ export async function setLeaving(
 }
 
 /** A disk that stays, with what it will have taken over. */
-interface Room extends Space, Location {
+interface TargetDisk extends Space, Location {
   readonly diskId: string;
   /** It is neither full nor nearly full. */
   readonly acceptsReplicas: boolean;
@@ -62,26 +62,26 @@ function checkFreeSpace(
 ): void {
   const ids = metadata.segmentsByDisk.get(metadata.nodes.get(leaving)?.diskId ?? '');
   if (ids === undefined) return;
-  const rooms = [...metadata.nodes.values()]
+  const targets = [...metadata.nodes.values()]
     .filter(({ nodeId }) => nodeId !== leaving && !metadata.leavingNodes.has(nodeId))
-    .map((node) => roomOf(node.diskId, locationOf(metadata, node), spaceOf(node.nodeId)));
+    .map((node) => toTargetDisk(node.diskId, locationOf(metadata, node), spaceOf(node.nodeId)));
   const averageBytes = (spaceOf(leaving)?.usedBytes ?? 0) / Math.max(1, ids.size);
-  const homeless = [...ids].filter((id) => {
+  const unplaceable = [...ids].filter((id) => {
     const segment = metadata.segments.get(id);
     if (segment !== undefined && isDispensable(metadata, segment)) return false;
     const { ensemble = [] } = segment ?? {};
     const sizeBytes = segment === undefined ? null : sizeOf(segment);
-    const others = rooms.filter(({ diskId }) => !ensemble.some((each) => each.diskId === diskId));
+    const others = targets.filter(({ diskId }) => !ensemble.some((each) => each.diskId === diskId));
     // With too few nodes, the metadata rejects it.
     if (others.length === 0) return false;
     const allowed = onFreestHosts(
       others,
-      rooms.filter((room) => !others.includes(room)),
+      targets.filter((candidate) => !others.includes(candidate)),
     );
     return !findPlace(allowed, sizeBytes === null ? averageBytes : replicaBytes(sizeBytes));
   });
-  if (homeless.length === 0) return;
-  const why = `the other nodes lack free space for ${homeless.length} of its ${ids.size} segments`;
+  if (unplaceable.length === 0) return;
+  const why = `the other nodes lack free space for ${unplaceable.length} of its ${ids.size} segments`;
   const then = 'add a node or larger disks, or delete what you do not need';
   throw new WalrusError('DISK_FULL', `Cannot decommission node ${leaving}: ${why}; ${then}`, {
     details: { reason: 'NoRoom' },
@@ -89,8 +89,10 @@ function checkFreeSpace(
 }
 
 /** Reserves a replica on the emptiest disk that can have it; false if there is none. */
-function findPlace(rooms: readonly Room[], bytes: number): boolean {
-  const able = rooms.filter((room) => room.acceptsReplicas && hasRoom(room, bytes));
+function findPlace(targets: readonly TargetDisk[], bytes: number): boolean {
+  const able = targets.filter(
+    (candidate) => candidate.acceptsReplicas && hasFreeSpace(candidate, bytes),
+  );
   const emptiest = able.sort((a, b) => a.usedBytes - b.usedBytes)[0];
   if (emptiest === undefined) return false;
   emptiest.usedBytes += bytes;
@@ -99,7 +101,11 @@ function findPlace(rooms: readonly Room[], bytes: number): boolean {
 }
 
 /** A node that has not reported its free space counts as empty. */
-function roomOf(diskId: string, location: Location, known: DiskSpace | undefined): Room {
+function toTargetDisk(
+  diskId: string,
+  location: Location,
+  known: DiskSpace | undefined,
+): TargetDisk {
   const { usedBytes, freeBytes, space } = known ?? EMPTY_DISK;
   return { diskId, ...location, usedBytes, freeBytes, acceptsReplicas: space === 'Enough' };
 }

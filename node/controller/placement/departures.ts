@@ -16,24 +16,24 @@ interface Look {
   readonly nowMs: number;
   readonly spaceOf: (id: NodeId) => Space | undefined;
   /** Replicas of leaving nodes that no other disk can take now. */
-  readonly homeless: number;
+  readonly unplaceable: number;
 }
 
 /** Measures while this node leads the metadata. */
 export class Departures {
   readonly #countdowns = new Map<NodeId, Countdown>();
   /** Replicas that no other disk can take now. */
-  homeless = 0;
+  unplaceable = 0;
 
   /** Forgets everything: this node has just begun to lead the metadata. */
   begin(): void {
     this.#countdowns.clear();
-    this.homeless = 0;
+    this.unplaceable = 0;
   }
 
   /** Notes what each leaving node holds now. */
-  note({ leavingNodes }: IndexedMetadata, { nowMs, spaceOf, homeless }: Look): void {
-    this.homeless = homeless;
+  note({ leavingNodes }: IndexedMetadata, { nowMs, spaceOf, unplaceable }: Look): void {
+    this.unplaceable = unplaceable;
     for (const id of this.#countdowns.keys())
       if (!leavingNodes.has(id)) this.#countdowns.delete(id);
     for (const id of leavingNodes.keys()) {

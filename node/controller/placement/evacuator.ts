@@ -85,12 +85,12 @@ export class Evacuator {
     const hasTarget = view.candidates.some(acceptsSoleReplicas);
     if (hasTarget) for (const segment of open.slice(0, CLOSE_COUNT_MAX)) roller.ask(segment);
     const ids = held.map(({ segmentId }) => segmentId);
-    const { moves, homeless } = evacuation(view, [{ place, ids }]);
+    const { moves, unplaceable } = evacuation(view, [{ place, ids }]);
     for (const move of moves) propose(move);
     return {
       nodeId: place.nodeId,
       remaining: held.length + arriving.length,
-      unplaceable: hasTarget ? homeless : held.length,
+      unplaceable: hasTarget ? unplaceable : held.length,
     };
   }
 }

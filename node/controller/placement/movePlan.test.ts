@@ -141,6 +141,6 @@ describe('evacuation()', () => {
     const world = { zones: ['c', 'a', 'b', 'a', 'b', 'c'], leaving: [1] };
     expect(evacuation(viewOf(cluster, world)).moves).toMatchObject([{ to: { nodeId: 6 } }]);
     const full = viewOf(cluster, { ...world, roomBytes: 70 * MIB });
-    expect(evacuation(full)).toEqual({ moves: [], homeless: 1 });
+    expect(evacuation(full)).toEqual({ moves: [], unplaceable: 1 });
   });
 });

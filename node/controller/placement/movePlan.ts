@@ -53,7 +53,7 @@ interface Load extends Candidate {
 export interface Evacuation {
   readonly moves: readonly Move[];
   /** Replicas that no other disk can take now. */
-  readonly homeless: number;
+  readonly unplaceable: number;
 }
 
 /** The disks, with what the present moves will make of them. */
@@ -103,10 +103,10 @@ export function evacuation(
   const loads = loadsOf(view);
   const moves: Move[] = [];
   const moved = new Set<SegmentId>();
-  let homeless = 0;
+  let unplaceable = 0;
   // A new metadata leader learns within a second how much free space the disks have.
   if (loads.length < candidates.filter(({ isHealthy }) => isHealthy).length) {
-    return { moves, homeless };
+    return { moves, unplaceable };
   }
   for (const { place, ids } of sources) {
     const source = loads.find((load) => load.place.diskId === place.diskId);
@@ -114,7 +114,7 @@ export function evacuation(
       if (moved.has(segment.segmentId)) continue; // from another node that leaves, too
       const sizeBytes = sizeOn(source, segment);
       const target = targetsFor(replicaOf(view, segment, place), loads, sizeBytes)[0];
-      if (target === undefined) homeless += 1;
+      if (target === undefined) unplaceable += 1;
       else if (target.comingCount < MOVES_PER_DISK_MAX) {
         moves.push({
           type: 'PlanMove',
@@ -127,7 +127,7 @@ export function evacuation(
       } else break; // the least busy one has enough to do
     }
   }
-  return { moves, homeless };
+  return { moves, unplaceable };
 }
 
 /** Sealed segments that are whole, have a replica there, and of which none moves. */
@@ -178,7 +178,7 @@ function targetsFor(
   const isFull = (load: Load): boolean => load.comingCount >= MOVES_PER_DISK_MAX;
   return loads
     .filter((load) => load.isHealthy && load.diskRank < 2 && !load.isDraining)
-    .filter((load) => allowed.includes(load.place.nodeId) && hasRoom(load, sizeBytes))
+    .filter((load) => allowed.includes(load.place.nodeId) && hasFreeSpace(load, sizeBytes))
     .sort(
       (a, b) =>
         penalty(a, siblings) - penalty(b, siblings) ||
@@ -231,7 +231,7 @@ function spreadingMove(
   return null;
 }
 
-export function hasRoom({ usedBytes, freeBytes }: Space, sizeBytes: number): boolean {
+export function hasFreeSpace({ usedBytes, freeBytes }: Space, sizeBytes: number): boolean {
   return freeBytes - sizeBytes >= FREE_PART_MIN * (usedBytes + freeBytes);
 }
 

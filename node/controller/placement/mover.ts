@@ -35,11 +35,11 @@ export const MOVE_INTERVAL_MS = 1000;
  */
 const SETTLED_MS = 3000;
 /** How long a target may be down before its replicas go elsewhere. */
-const TARGET_PATIENCE_MS = 60_000;
+const TARGET_DOWN_MS_MAX = 60_000;
 /**
  * How long a node that has nothing left but replicas to delete may be down before it is removed.
  */
-const FAREWELL_PATIENCE_MS = 60_000;
+const REMOVAL_GRACE_MS = 60_000;
 /** Open segments that are closed in one pass. Each close delays producers for a moment. */
 const CLOSE_COUNT_MAX = 32;
 
@@ -115,10 +115,10 @@ export class Mover {
     void this.#handOver(metadata);
     if (this.#isHandingOver) return; // nothing can be proposed: the next leader continues
     this.#noteDown(candidates, nowMs);
-    this.#dropHopeless(candidates, nowMs);
-    const { moves, homeless } = evacuation(view);
+    this.#dropUnusableTargets(candidates, nowMs);
+    const { moves, unplaceable } = evacuation(view);
     for (const move of moves) this.#options.propose(move);
-    this.departures.note(metadata, { nowMs, spaceOf, homeless });
+    this.departures.note(metadata, { nowMs, spaceOf, unplaceable });
     for (const candidate of candidates.filter(({ isLeaving }) => isLeaving)) {
       this.#empty(candidate, candidates, nowMs);
     }
@@ -134,18 +134,18 @@ export class Mover {
     }
   }
 
-  #isDownFor(diskId: string, nowMs: number, patienceMs: number): boolean {
+  #isDownFor(diskId: string, nowMs: number, durationMs: number): boolean {
     const sinceMs = this.#downSinceMs.get(diskId);
-    return sinceMs !== undefined && nowMs - sinceMs >= patienceMs;
+    return sinceMs !== undefined && nowMs - sinceMs >= durationMs;
   }
 
   /** Replicas on their way to a node that leaves, or is down for long, go to another one. */
-  #dropHopeless(candidates: readonly Candidate[], nowMs: number): void {
-    const isHopeless = (diskId: string): boolean =>
-      this.#isDownFor(diskId, nowMs, TARGET_PATIENCE_MS) ||
+  #dropUnusableTargets(candidates: readonly Candidate[], nowMs: number): void {
+    const isUnusable = (diskId: string): boolean =>
+      this.#isDownFor(diskId, nowMs, TARGET_DOWN_MS_MAX) ||
       candidates.some(({ place, isLeaving }) => place.diskId === diskId && isLeaving);
     for (const { segmentId, to } of this.#options.metadata.state.moves.values()) {
-      if (!isHopeless(to.diskId)) continue;
+      if (!isUnusable(to.diskId)) continue;
       this.#options.propose({ type: 'DropCopies', segmentId, places: [to] });
     }
   }
@@ -169,7 +169,7 @@ export class Mover {
       return;
     }
     // It is down, and nobody needs what it would delete: nothing waits for it any longer.
-    const isGone = this.#isDownFor(place.diskId, nowMs, FAREWELL_PATIENCE_MS);
+    const isGone = this.#isDownFor(place.diskId, nowMs, REMOVAL_GRACE_MS);
     if (isGone && isEmptied(metadata, place)) {
       propose({ type: 'MarkDiskLost', diskId: place.diskId });
     }
@@ -198,19 +198,19 @@ export class Mover {
     const { raft, sessions, logger } = this.#options;
     const { id, configuration } = raft.status();
     if (this.#isHandingOver || !leavingNodes.has(nodeId(nodeOfServer(id)))) return;
-    const heir = configuration.voters
+    const successor = configuration.voters
       .map((voter) => nodeId(nodeOfServer(voter.id)))
       .find(
         (voter) => !leavingNodes.has(voter) && sessions.isAlive(voter) && !sessions.isStuck(voter),
       );
-    if (heir === undefined) return;
+    if (successor === undefined) return;
     this.#isHandingOver = true;
     try {
-      await transferLeadership(raft, sessions, heir);
+      await transferLeadership(raft, sessions, successor);
     } catch (error) {
       if (!isWalrusError(error)) throw error;
       logger.log('info', 'cannot hand over the metadata leadership yet', {
-        heir,
+        heir: successor,
         code: error.code,
       });
     } finally {

@@ -7,7 +7,7 @@ import type { Logger } from '../../../base/system/log.ts';
 import type { SegmentId } from '../../../base/units.ts';
 import { ROLL_SEGMENT } from '../../../protocol/peer/replicas.ts';
 import type { DamagedCopy } from '../../../protocol/peer/requests.ts';
-import { hasRoomForSegment, partitionCountOf } from '../../state/queries.ts';
+import { canAddSegment, partitionCountOf } from '../../state/queries.ts';
 import type { SegmentRecord } from '../../state/types.ts';
 import { segmentsToRoll } from '../liveness/failureDetector.ts';
 import type { Candidate } from './placement.ts';
@@ -84,7 +84,7 @@ export class Roller {
   ask({ segmentId, leader, topic, partition }: SegmentRecord): void {
     const { rpc, logger, clock } = this.#options;
     const metadata = this.#options.metadata.state;
-    if (this.#requestedMs.has(segmentId) || !hasRoomForSegment(metadata, topic, partition)) return;
+    if (this.#requestedMs.has(segmentId) || !canAddSegment(metadata, topic, partition)) return;
     this.#requestedMs.set(segmentId, clock.monotonicMs());
     const address = metadata.nodes.get(leader.nodeId)?.peerAddress;
     if (address === undefined) return;

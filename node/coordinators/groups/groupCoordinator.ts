@@ -88,7 +88,7 @@ export class GroupCoordinator {
 
   get #isLeaving(): boolean {
     const { drain, health, self } = this.#context.parts;
-    return (drain.isDraining || health.isDegraded(self.nodeId)) && drain.hasHeir;
+    return (drain.isDraining || health.isDegraded(self.nodeId)) && drain.hasSuccessor;
   }
 
   /** The node that coordinates a group, or will once a member joins. */

@@ -91,7 +91,7 @@ export class SharePartition {
   #isWritePlanned = false;
   #timer: Timer | null = null;
   #timerAtMs = Infinity;
-  #isBurying = false;
+  #isDeadLettering = false;
   #handoverSinceMs = Infinity;
   readonly #logThrottle = new LogThrottle(WARNING_INTERVAL_MS);
   #isClosed = false;
@@ -333,7 +333,7 @@ export class SharePartition {
 
   #wake(): void {
     for (const waiter of [...this.waiters]) waiter();
-    if (this.#window.counts.Dead === 0 || this.#isBurying || this.#isClosed) return;
+    if (this.#window.counts.Dead === 0 || this.#isDeadLettering || this.#isClosed) return;
     this.#writeDeadLetters().catch((bug: unknown) => this.#services.context.onBug(bug));
   }
 
@@ -385,13 +385,13 @@ export class SharePartition {
     const rules = this.#rules();
     const { deadLetterTopic: target, deadLetterUser, copiesRecord } = rules.settings;
     const start = this.#followRetention(rules);
-    this.#isBurying = true;
+    this.#isDeadLettering = true;
     const dead = deadRecordsOf(
       this.#window,
       this.log,
       copiesRecord && target !== '' ? start : Infinity,
     );
-    this.#isBurying = dead.length > 0;
+    this.#isDeadLettering = dead.length > 0;
     if (dead.length === 0) return;
     try {
       if (target === '')
@@ -407,7 +407,7 @@ export class SharePartition {
       this.#warn('cannot write dead letters', { target, reason: asWalrusError(error).message });
       await sleep(context.clock, DEAD_LETTER_RETRY_MS);
     }
-    this.#isBurying = false;
+    this.#isDeadLettering = false;
     if (this.isCurrent) this.#wake();
     else this.close();
   }

@@ -114,7 +114,7 @@ export class BinarySession implements StreamHandlers {
       what: 'request',
       remedy: requestSizeAdvice,
       pool: services.context.buffers,
-      isThrifty: () => stream.requests.isThrifty,
+      isMemoryScarce: () => stream.requests.isMemoryScarce,
       onFrame: (frame) => this.#onFrame(frame),
     });
   }
@@ -134,8 +134,8 @@ export class BinarySession implements StreamHandlers {
     return this.#inFlightCount === 0;
   }
 
-  room(): Uint8Array | null {
-    return this.#decoder.room;
+  receiveBuffer(): Uint8Array | null {
+    return this.#decoder.receiveBuffer;
   }
 
   onData(chunk: Uint8Array): void {

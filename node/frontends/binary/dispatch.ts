@@ -3,7 +3,7 @@ import { encodeUtf8 } from '../../../base/binary/bytes.ts';
 import type { GetNextResponse } from '../../../protocol/client/getNext.ts';
 import { spokenVersions } from '../../../protocol/client/apis.ts';
 import type { HandshakeResponse } from '../../../protocol/client/handshake.ts';
-import { batchRoom } from '../../../protocol/client/sizeLimits.ts';
+import { largestBatchBytes } from '../../../protocol/client/sizeLimits.ts';
 import { EMPTY } from '../../../protocol/client/codec.ts';
 import type { AnyRequest } from '../../../protocol/client/frames.ts';
 import type { Claim } from '../../../protocol/client/transactions.ts';
@@ -208,7 +208,7 @@ export function handshake({
     softwareVersion,
     apis: spokenVersions(),
     maxFrameBytes: limits.maxFrameBytes,
-    maxBatchBytes: batchRoom(limits.maxFrameBytes),
+    maxBatchBytes: largestBatchBytes(limits.maxFrameBytes),
   };
 }
 

@@ -120,7 +120,7 @@ let http: HttpCluster;
 let ann: ReturnType<typeof bearer>;
 let root: typeof ann;
 const bearer = (token: string) => ({ headers: { authorization: `Bearer ${token}` } });
-const signIn = async (user: string) =>
+const authenticate = async (user: string) =>
   bearer((await http.ok<Token>('POST /session', { user, password: 'right' })).token);
 const statusOf = async (...request: Parameters<HttpCluster['send']>) =>
   (await http.send(...request)).status;
@@ -129,8 +129,8 @@ beforeAll(async () => {
   http = await new HttpCluster('on', { nodeCount: 2, store: new SimStore(1) }).start();
   await http.run(3000); // for the first backup
   await http.putUser('root');
-  ann = await signIn('ann');
-  root = await signIn('root');
+  ann = await authenticate('ann');
+  root = await authenticate('root');
 });
 
 test('every route needs exactly its ACLs, and responds as documented', async () => {
@@ -186,7 +186,7 @@ test('a tail ends when its ACL is removed', async () => {
 });
 
 test('a token works on every node until the password changes', async () => {
-  const bob = await signIn('bob');
+  const bob = await authenticate('bob');
   expect(await http.ok('GET /session', {}, { ...bob, node: 1 })).toMatchObject({ user: 'bob' });
   await http.ok('PUT /users/bob', { password: 'a:b' }, root);
   expect(await statusOf('GET /session', {}, bob)).toBe(401);

@@ -121,7 +121,7 @@ export class KafkaSession implements StreamHandlers {
         'let the client send less at once, or raise --max-node-in-flight-bytes and any memory limit that lowers it',
       isBigEndian: true,
       pool: buffers,
-      isThrifty: () => stream.requests.isThrifty,
+      isMemoryScarce: () => stream.requests.isMemoryScarce,
       onFrame: (frame) => this.#onFrame(frame),
     });
   }
@@ -153,8 +153,8 @@ export class KafkaSession implements StreamHandlers {
     this.#advance();
   }
 
-  room(): Uint8Array | null {
-    return this.#decoder.room;
+  receiveBuffer(): Uint8Array | null {
+    return this.#decoder.receiveBuffer;
   }
 
   onData(chunk: Uint8Array): void {

@@ -197,16 +197,16 @@ async function handOver(): Promise<[number, number]> {
   const [old = 0] = await leadersOf('t');
   node(old).parts!.drain.begin();
   await cluster.run(1000);
-  const [heir = 0] = await leadersOf('t');
-  expect(heir).not.toBe(old);
-  return [old, heir];
+  const [successor = 0] = await leadersOf('t');
+  expect(successor).not.toBe(old);
+  return [old, successor];
 }
 
 test('a batch to a new leader does not overtake those that the old one still has', async () => {
-  const [old, heir] = await handOver();
+  const [old, successor] = await handOver();
   delayAppends(node(old), 200);
   const stale = connect(old);
-  const fresh = connect(heir);
+  const fresh = connect(successor);
   const early = [send(stale), send(stale)];
   // This request keeps the next batch waiting in its connection.
   void stale.call(Metadata, 9, { topics: [] });
@@ -215,9 +215,9 @@ test('a batch to a new leader does not overtake those that the old one still has
 });
 
 test('a new leader stops waiting when the old one dies', async () => {
-  const [old, heir] = await handOver();
+  const [old, successor] = await handOver();
   node(old).process!.pause();
-  expect(await cluster.settled(send(connect(heir)), 3000)).toBe(0);
+  expect(await cluster.settled(send(connect(successor)), 3000)).toBe(0);
 });
 
 test.each([0, 30, 60])(

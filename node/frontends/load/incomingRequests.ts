@@ -79,7 +79,7 @@ export class IncomingRequests implements Sender, Transfer {
   }
 
   /** Whether it should allocate no more than has arrived. */
-  get isThrifty(): boolean {
+  get isMemoryScarce(): boolean {
     if (this.#request !== null) return this.isWaiting;
     return this.#node.hasManyConnections || this.#node.hasWaitingRequests;
   }

@@ -75,7 +75,7 @@ export class NodeMemory {
     this.context = context;
     this.#connectionCount = connectionCount;
     this.spillFile = new SpillFile(context);
-    const canSpill = (bytes: number): boolean => this.spillFile.hasRoom(bytes);
+    const canSpill = (bytes: number): boolean => this.spillFile.hasFreeSpace(bytes);
     this.responses = new TransferMemory({ limitBytes, clock, canSpill });
     this.requests = new TransferMemory({
       limitBytes,
@@ -145,7 +145,7 @@ export class NodeMemory {
     const file = this.spillFile;
     const unserved = [this.requests, this.responses]
       .flatMap((pool) => pool.sizesBehindSlow())
-      .filter((bytes) => bytes <= file.limitBytes && !file.hasRoom(bytes));
+      .filter((bytes) => bytes <= file.limitBytes && !file.hasFreeSpace(bytes));
     const obstacles = [...this.#transfers.values()]
       .filter(({ pace, spilledBytes }) => pace.isStalled && spilledBytes > 0)
       .slice(0, unserved.length);

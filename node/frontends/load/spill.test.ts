@@ -113,7 +113,7 @@ test.each(['request', 'response'])('a damaged %s only closes its connection', as
 test('stalled clients keep their space until another needs it', async () => {
   const { node, spillFile, connect, read, isWhole } = await crowded();
   const stalled = [];
-  while (spillFile.hasRoom(601 * KIB)) {
+  while (spillFile.hasFreeSpace(601 * KIB)) {
     const client = connect();
     client.stream.pause();
     client.send(Fetch, 11, fetchFrom(0));

@@ -55,7 +55,7 @@ export class SpillFile {
     return Math.min(SIZE_FACTOR * limits.maxNodeInFlightBytes, diskBytes);
   }
 
-  hasRoom(sizeBytes: number): boolean {
+  hasFreeSpace(sizeBytes: number): boolean {
     return this.#findGap(sizeBytes) !== null;
   }
 

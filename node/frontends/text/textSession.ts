@@ -23,7 +23,7 @@ import type { Services } from '../../services/services.ts';
 import type { FrontendContext } from '../../server/serverContext.ts';
 import type { ClientStream } from '../clientStream.ts';
 import type { PutOwner } from '../../log/append/putProducer.ts';
-import { PutHabit } from '../../log/append/gathering.ts';
+import { PutPattern } from '../../log/append/gathering.ts';
 import { ReplyMemory } from '../load/replyMemory.ts';
 import { LastPut } from './lastPut.ts';
 import { OK_REPLY, ReplyQueue } from './replyQueue.ts';
@@ -68,7 +68,7 @@ export interface TextServices extends Services {
 }
 
 export class TextSession implements StreamHandlers, PutOwner {
-  readonly habit = new PutHabit();
+  readonly pattern = new PutPattern();
   readonly #services: TextServices;
   readonly #context: FrontendContext;
   readonly #stream: ClientStream;
@@ -114,7 +114,7 @@ export class TextSession implements StreamHandlers, PutOwner {
       maxFrameBytes: Math.min(services.context.limits.maxFrameBytes, TEXT_FRAME_LIMIT_BYTES),
       raisedLimit: () => Math.min(services.node.raisedFrameBytes, TEXT_FRAME_LIMIT_BYTES),
       what: 'command',
-      isThrifty: () => stream.requests.isThrifty,
+      isMemoryScarce: () => stream.requests.isMemoryScarce,
       onFrame: (frame) => this.#onFrame(frame),
     });
   }

@@ -4,31 +4,31 @@ import {
   GATHER_MS_MAX,
   Gathering,
   PROMPT_COUNT_MIN,
-  PutHabit,
+  PutPattern,
   TURN_AROUNDS_MS_MAX,
 } from './gathering.ts';
 
 let clock: ManualClock;
 let gathering: Gathering;
 let overCount: number;
-let a: PutHabit;
-let b: PutHabit;
+let a: PutPattern;
+let b: PutPattern;
 
 beforeEach(() => {
   clock = new ManualClock();
   overCount = 0;
   gathering = new Gathering(clock, () => (overCount += 1));
-  [a, b] = [new PutHabit(), new PutHabit()];
+  [a, b] = [new PutPattern(), new PutPattern()];
 });
 
 /** Their PUTs leave together, and are answered. */
-function batch(habits: readonly PutHabit[], flightMs = 1): void {
-  for (const habit of habits) gathering.came(habit);
+function batch(habits: readonly PutPattern[], flightMs = 1): void {
+  for (const pattern of habits) gathering.came(pattern);
   const startMs = clock.monotonicMs();
   gathering.end();
   clock.advance(flightMs);
   gathering.answered(
-    habits.map((habit) => ({ habit })),
+    habits.map((pattern) => ({ pattern })),
     startMs,
   );
 }
@@ -64,7 +64,7 @@ describe('a batch of PUTs', () => {
   });
 
   test('waits longer for many connections, whose responses take time, but within a bound', () => {
-    const many = Array.from({ length: 2000 }, () => new PutHabit());
+    const many = Array.from({ length: 2000 }, () => new PutPattern());
     repeat(() => batch(many, 100));
     clock.advance(GATHER_MS_MAX + TURN_AROUNDS_MS_MAX - 1);
     expect(gathering.waits()).toBe(true);
@@ -73,7 +73,7 @@ describe('a batch of PUTs', () => {
   });
 
   test('does not wait longer for many PUTs of one connection', () => {
-    repeat(() => batch([a, ...Array<PutHabit>(2000).fill(b)]));
+    repeat(() => batch([a, ...Array<PutPattern>(2000).fill(b)]));
     expect(gathering.waits()).toBe(true);
     clock.advance(3);
     expect(gathering.waits()).toBe(false);

@@ -18,7 +18,7 @@ export const TURN_AROUNDS_MS_MAX = 10;
 export const PROMPT_COUNT_MIN = 3;
 
 /** How one connection sends its PUTs. Only `Gathering` uses the fields. */
-export class PutHabit {
+export class PutPattern {
   /** The wait after its last response, until it sends its next PUT. */
   round: Round | null = null;
   promptCount = 0;
@@ -43,27 +43,28 @@ export class Gathering {
   }
 
   /** These connections have got their responses to a batch that left at `startMs`. */
-  answered(owners: readonly { readonly habit: PutHabit }[], startMs: number): void {
+  answered(owners: readonly { readonly pattern: PutPattern }[], startMs: number): void {
     this.end();
     const nowMs = this.#clock.monotonicMs();
     // A PUT that misses a batch waits for that one and then for its own.
     const worthMs = Math.min(2 * (nowMs - startMs), GATHER_MS_MAX);
     const turnsMs = Math.min(TURN_AROUND_MS * connectionsOf(owners), TURN_AROUNDS_MS_MAX);
     const round = { dueMs: nowMs + worthMs + turnsMs, missingCount: 0 };
-    for (const { habit } of owners) {
-      if (habit.round !== round && habit.promptCount >= PROMPT_COUNT_MIN) round.missingCount += 1;
-      habit.round = round;
+    for (const { pattern } of owners) {
+      if (pattern.round !== round && pattern.promptCount >= PROMPT_COUNT_MIN)
+        round.missingCount += 1;
+      pattern.round = round;
     }
     this.#round = round;
   }
 
   /** A connection has sent a PUT. */
-  came(habit: PutHabit): void {
-    const { round } = habit;
-    if (round !== null && habit.promptCount >= PROMPT_COUNT_MIN) round.missingCount -= 1;
+  came(pattern: PutPattern): void {
+    const { round } = pattern;
+    if (round !== null && pattern.promptCount >= PROMPT_COUNT_MIN) round.missingCount -= 1;
     const isPrompt = round !== null && this.#clock.monotonicMs() <= round.dueMs;
-    habit.promptCount = isPrompt ? Math.min(habit.promptCount + 1, PROMPT_COUNT_MIN) : 0;
-    habit.round = null;
+    pattern.promptCount = isPrompt ? Math.min(pattern.promptCount + 1, PROMPT_COUNT_MIN) : 0;
+    pattern.round = null;
   }
 
   /** Whether `waits` has begun a wait, and somebody is still missing. */
@@ -93,9 +94,9 @@ export class Gathering {
 }
 
 /** PUTs of one connection that follow each other are answered in one write. */
-function connectionsOf(owners: readonly { readonly habit: PutHabit }[]): number {
+function connectionsOf(owners: readonly { readonly pattern: PutPattern }[]): number {
   let count = 0;
   for (let i = 0; i < owners.length; i += 1)
-    if (i === 0 || owners[i]?.habit !== owners[i - 1]?.habit) count += 1;
+    if (i === 0 || owners[i]?.pattern !== owners[i - 1]?.pattern) count += 1;
   return count;
 }

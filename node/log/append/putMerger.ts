@@ -165,7 +165,7 @@ export class TopicPuts {
     if (this.#owners.length === 0) {
       this.#deadlineMs = clock.monotonicMs() + this.#services.context.limits.requestTimeoutMs;
     }
-    this.#gathering.came(to.owner.habit);
+    this.#gathering.came(to.owner.pattern);
     this.#owners.push(to.owner);
     this.#slots.push(to.slot);
     if (!this.#gathering.isWaiting) this.#flushSoon();

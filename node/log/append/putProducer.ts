@@ -13,7 +13,7 @@ import type { ProducerIds } from './producerIds.ts';
 import type { AppendQueues } from './appendQueues.ts';
 import type { PartitionName, Router } from '../router.ts';
 import type { ServerContext } from '../../server/serverContext.ts';
-import type { PutHabit } from './gathering.ts';
+import type { PutPattern } from './gathering.ts';
 
 /** How long to wait for a response before a batch is sent again. */
 const ATTEMPT_MS_MAX = 5000;
@@ -22,7 +22,7 @@ const EXPIRY_CHECK_MS = 250;
 
 /** The session that sent a PUT. PUTs can finish out of order, so `slot` says which one has. */
 export interface PutOwner {
-  readonly habit: PutHabit;
+  readonly pattern: PutPattern;
   put(slot: number, error: WalrusError | null): void;
 }
 

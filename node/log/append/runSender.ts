@@ -5,7 +5,7 @@
  * Invariant (O3): a batch without a producer id goes back only if it is certainly not stored.
  */
 import type { Clock } from '../../../base/system/clock.ts';
-import { hasRoomFor } from '../../../base/scheduling/queueCapacity.ts';
+import { hasCapacityFor } from '../../../base/scheduling/queueCapacity.ts';
 import { KIB, MIB } from '../../../base/units.ts';
 import type { Boot, OrderedAppend, BatchVerdict } from '../../../protocol/peer/forwarding.ts';
 import { spanOf } from '../../../protocol/recordBatch.ts';
@@ -100,17 +100,17 @@ export class RunSender {
 
   /** If so, `send` must follow at once. */
   accepts(batch: QueuedBatch): boolean {
-    return this.#hasRoomFor(batch) && this.link.admits(batch);
+    return this.#hasCapacityFor(batch) && this.link.admits(batch);
   }
 
-  #hasRoomFor(batch: QueuedBatch): boolean {
+  #hasCapacityFor(batch: QueuedBatch): boolean {
     const first = this.#sent[0];
     if (this.isCutOff) return false;
     if (first === undefined) return true;
     const staysInOrder = this.link.keepsOrder || (first.batch.isIdempotent && batch.isIdempotent);
     if (this.failedCount > 0 || !staysInOrder || this.#sent.length >= this.#windowCount)
       return false;
-    return hasRoomFor(batch.bytes.length, this.#sizeBytes, this.#windowBytes);
+    return hasCapacityFor(batch.bytes.length, this.#sizeBytes, this.#windowBytes);
   }
 
   send(batch: QueuedBatch): void {

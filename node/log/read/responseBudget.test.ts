@@ -6,7 +6,7 @@ import type { Reservation } from './responseBudget.ts';
 
 const LEAST = { leastBytes: 10, wantedBytes: 40 };
 
-function roomOf(limitBytes: number): { budget: ResponseBudget; unsent: { bytes: number } } {
+function newBudget(limitBytes: number): { budget: ResponseBudget; unsent: { bytes: number } } {
   const unsent = { bytes: 0 };
   const unsentBytes = (): number => unsent.bytes;
   const isThrottled = (): boolean => false;
@@ -34,7 +34,7 @@ function takeAll(budget: ResponseBudget, count: number): [Reservation[], Promise
 
 describe('ResponseBudget', () => {
   test('grants capacity up to the limit, then queues requests', async () => {
-    const { budget } = roomOf(100);
+    const { budget } = newBudget(100);
     const [[first, second], taken] = takeAll(budget, 5);
     expect(await given(taken)).toEqual([40, 40, 20, null, null]);
     expect(budget.takenBytes).toBe(100);
@@ -46,7 +46,7 @@ describe('ResponseBudget', () => {
   });
 
   test('counts unsent bytes', async () => {
-    const { budget, unsent } = roomOf(100);
+    const { budget, unsent } = newBudget(100);
     unsent.bytes = 95;
     const [, taken] = takeAll(budget, 1);
     expect(await given(taken)).toEqual([null]);
@@ -56,7 +56,7 @@ describe('ResponseBudget', () => {
   });
 
   test('grants one response its minimum when nothing else is reserved', async () => {
-    const { budget } = roomOf(5);
+    const { budget } = newBudget(5);
     const [[first], taken] = takeAll(budget, 2);
     expect(await given(taken)).toEqual([10, null]);
     first?.end();
@@ -64,7 +64,7 @@ describe('ResponseBudget', () => {
   });
 
   test('raises the minimum after a response exceeds its reservation', async () => {
-    const { budget } = roomOf(100);
+    const { budget } = newBudget(100);
     const [[first], taken] = takeAll(budget, 1);
     expect(await given(taken)).toEqual([40]);
     first?.noteSize(90);
@@ -73,7 +73,7 @@ describe('ResponseBudget', () => {
   });
 
   test('forwarded fetches take at most half, and block only each other', async () => {
-    const { budget } = roomOf(80);
+    const { budget } = newBudget(80);
     const shares = Array.from({ length: 4 }, () => budget.reservation().takeForwarded(LEAST));
     expect(await given(shares)).toEqual([20, 10, 10, null]);
     const [, taken] = takeAll(budget, 1);
@@ -81,7 +81,7 @@ describe('ResponseBudget', () => {
   });
 
   test('releases all waiters when the connection closes', async () => {
-    const { budget } = roomOf(40);
+    const { budget } = newBudget(40);
     const [[first], taken] = takeAll(budget, 2);
     let count = 0;
     const forget = first?.onWaitsEnd(() => (count += 100));
@@ -94,7 +94,7 @@ describe('ResponseBudget', () => {
   });
 
   test('endWaits() ends current and future long polls', () => {
-    const { budget } = roomOf(40);
+    const { budget } = newBudget(40);
     const reservation = budget.reservation();
     let count = 0;
     reservation.onWaitsEnd(() => (count += 1));

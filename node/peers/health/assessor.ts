@@ -116,10 +116,10 @@ export class Assessor {
   #isSevere(nodeId: number, symptom: Symptom, observations: Observations): boolean {
     const { nodeIds } = observations;
     const starved = nodeIds.filter((id) => this.#isStarved(id, GRACE_MS_MAX));
-    const isCrowded = symptom === 'Paused' && 2 * starved.length > nodeIds.length;
+    const isHostOverloaded = symptom === 'Paused' && 2 * starved.length > nodeIds.length;
     const lostMsMin = Math.max(
       observations.lostMsMin,
-      isCrowded ? SEVERE_PAUSED_MS_MIN : SEVERE_MS_MIN,
+      isHostOverloaded ? SEVERE_PAUSED_MS_MIN : SEVERE_MS_MIN,
     );
     return this.#findUnwell({ ...observations, lostMsMin }).has(nodeId);
   }

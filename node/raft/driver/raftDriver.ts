@@ -52,7 +52,7 @@ import { Ticker } from './ticker.ts';
 import type { Caller, TransferWaiter } from './waiters.ts';
 
 /** Once the disk has taken this long, no more callers of `whenDurable` wait for it. */
-const DISK_PATIENCE_MS = 5000;
+const DISK_WAIT_MS_MAX = 5000;
 
 export class RaftDriver implements RaftNode {
   /** After `stop`, resolves once the files no longer change. */
@@ -259,7 +259,7 @@ export class RaftDriver implements RaftNode {
    * @throws {WalrusError} OVERLOADED
    */
   whenDurable(): Promise<void> {
-    if (this.syncAgeMs > DISK_PATIENCE_MS) throw overloaded('confirm a start: the disk hangs');
+    if (this.syncAgeMs > DISK_WAIT_MS_MAX) throw overloaded('confirm a start: the disk hangs');
     return new Promise((resolve) => this.#writes.whenDone(resolve));
   }
 

@@ -106,10 +106,10 @@ export class SnapshotKeeper {
       sizeBytes: 0,
       checksum: 0,
     };
-    this.#goOn(this.#taking);
+    this.#resume(this.#taking);
   }
 
-  #goOn(taking: Taking): void {
+  #resume(taking: Taking): void {
     this.#options.clock.defer(() => {
       if (this.#taking === taking) this.#orDrop(() => this.#writeSlice(taking));
     });
@@ -124,11 +124,11 @@ export class SnapshotKeeper {
     const slice = next.value;
     taking.sizeBytes += slice.length;
     taking.checksum = crc32c(slice, taking.checksum);
-    if (slice.length === 0) this.#goOn(taking);
+    if (slice.length === 0) this.#resume(taking);
     else
       taking.writer.write(
         slice,
-        this.#onceWritten(taking, () => this.#goOn(taking)),
+        this.#onceWritten(taking, () => this.#resume(taking)),
       );
   }
 

@@ -186,7 +186,7 @@ export class RaftLog {
    * Begins the next segment when the present one is full. By then, the present one is completely
    * durable.
    */
-  #makeRoom(sizeBytes: number): void {
+  #ensureCapacity(sizeBytes: number): void {
     const current = this.#current;
     if (current.end + sizeBytes <= this.#segmentBytes || current.end === HEADER_BYTES) return;
     this.sync();
@@ -197,7 +197,7 @@ export class RaftLog {
   #write(records: readonly Omit<LogRecord, 'syncedTo'>[]): void {
     let sizeBytes = 0;
     for (const { payload } of records) sizeBytes += recordBytes(payload.length);
-    this.#makeRoom(sizeBytes);
+    this.#ensureCapacity(sizeBytes);
     const current = this.#current;
     const { syncedTo, seed, segment } = current;
     const writer = new ByteWriter(sizeBytes);

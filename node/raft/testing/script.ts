@@ -1,5 +1,5 @@
 /**
- * A small language for stories about a cluster. A script is a list of blocks: commands, a line
+ * A small language for scenarios about a cluster. A script is a list of blocks: commands, a line
  * `----`, and what they print. Words of a command are separated by blanks; servers are numbers.
  */
 import type { Message, RequestVote, RequestVoteResponse } from '../messages.ts';

@@ -195,7 +195,7 @@ class Wait {
   #timer: Timer | null = null;
   #untilMs = 0;
   /** Waiting since the client was last told: many short waits delay a backlog like a long one. */
-  #untoldMs = 0;
+  #unreportedMs = 0;
 
   constructor(clock: Clock, owner: QuotaOwner) {
     this.#clock = clock;
@@ -212,9 +212,9 @@ class Wait {
 
   begin(waitMs: number): void {
     this.#untilMs = this.#clock.monotonicMs() + waitMs;
-    this.#untoldMs += waitMs;
-    if (this.#untoldMs > TELL_EVERY_MS) {
-      this.#untoldMs = Math.min(waitMs, TELL_EVERY_MS);
+    this.#unreportedMs += waitMs;
+    if (this.#unreportedMs > TELL_EVERY_MS) {
+      this.#unreportedMs = Math.min(waitMs, TELL_EVERY_MS);
       // Not at once: a response may be half written.
       this.#clock.defer(() => this.#owner.slowed());
     }

@@ -138,7 +138,7 @@ export class UserQuotas {
 
   /** The connection of this caller begins to wait. */
   throttles({ user, address }: Pick<Caller, 'user' | 'address'>, rate: Rate, waitMs: number): void {
-    this.#options.metrics.userSlowed(user, rate, waitMs);
+    this.#options.metrics.userThrottled(user, rate, waitMs);
     const untilMs = this.#options.clock.monotonicMs() + waitMs;
     const before = this.#throttledUntilMs.get(address) ?? untilMs;
     this.#throttledUntilMs.set(address, Math.max(before, untilMs));

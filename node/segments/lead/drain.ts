@@ -124,7 +124,7 @@ export class Drain {
     this.#isDraining = true;
     this.#sinceMs = this.#options.clock.monotonicMs();
     this.#heardMs = this.#sinceMs;
-    if (this.hasHeir) this.#options.segments.closeAll();
+    if (this.hasSuccessor) this.#options.segments.closeAll();
     this.#pass();
   }
 
@@ -163,12 +163,12 @@ export class Drain {
    */
   get isHandingOver(): boolean {
     if (this.isLeaderless || this.#options.session.aliveNodeIds.size <= 1) return false;
-    const { hasHeir } = this;
+    const { hasSuccessor } = this;
     // Until the metadata leader knows of the drain, this node stays a coordinator and may get
     // segments.
-    if (hasHeir && this.#options.session.stayingNodeIds.has(this.#options.identity.nodeId))
+    if (hasSuccessor && this.#options.session.stayingNodeIds.has(this.#options.identity.nodeId))
       return true;
-    return [...this.#led()].some((id) => hasHeir || this.#ledAtStop.has(id));
+    return [...this.#led()].some((id) => hasSuccessor || this.#ledAtStop.has(id));
   }
 
   /**
@@ -176,7 +176,7 @@ export class Drain {
    * Draining nodes do not count: if all nodes of a cluster are told to stop, they would otherwise
    * hand their segments back and forth until the time is over.
    */
-  get hasHeir(): boolean {
+  get hasSuccessor(): boolean {
     const { session, identity } = this.#options;
     return !this.isLeaderless && [...session.stayingNodeIds].some((id) => id !== identity.nodeId);
   }
@@ -200,7 +200,7 @@ export class Drain {
       isDrained: isDraining && ledSegments === 0 && !leadsMetadata,
       ledSegments,
       leadsMetadata,
-      hasHeir: this.hasHeir,
+      hasHeir: this.hasSuccessor,
       soleCopies: this.#soleReplicas(),
     };
   }
@@ -223,7 +223,7 @@ export class Drain {
     const { clock, metadata, session } = this.#options;
     if (session.isFresh) this.#heardMs = clock.monotonicMs();
     const hasWaited = clock.monotonicMs() - this.#sinceMs >= SEGMENTS_MS_MAX;
-    if (metadata.isLeader && this.hasHeir && (hasWaited || this.#led().size === 0)) {
+    if (metadata.isLeader && this.hasSuccessor && (hasWaited || this.#led().size === 0)) {
       void this.handOverMetadata();
     }
     this.#timer = clock.setTimer(PASS_INTERVAL_MS, () => this.#pass());
@@ -240,7 +240,7 @@ export class Drain {
 
   async #transfer(): Promise<void> {
     const { raft, controller, logger, identity, metadata } = this.#options;
-    if (this.isDraining && this.hasHeir) {
+    if (this.isDraining && this.hasSuccessor) {
       await controller.sessions.toldOfDrain(identity.nodeId);
       if (!this.#isDraining || !metadata.isLeader) return;
     }

@@ -10,7 +10,7 @@ import type { NodeId } from '../../../base/units.ts';
 import { NODE_FACTS } from '../../../protocol/peer/nodeFacts.ts';
 import type { MetadataService } from '../../metadata/types.ts';
 import type { PeerRpc } from '../../peers/types.ts';
-import type { RecordRoom, SegmentLeader } from '../../replication/segmentLeader.ts';
+import type { SpaceCheck, SegmentLeader } from '../../replication/segmentLeader.ts';
 import type { SegmentRecord } from '../../state/types.ts';
 import type { DiskSpace } from '../diskSpace.ts';
 import { quorumObstacle, recoveryObstacle } from './obstacles.ts';
@@ -44,7 +44,7 @@ export class MemberDisks {
     this.#isStopped = true;
   }
 
-  roomOf(segment: SegmentRecord): RecordRoom {
+  spaceCheckFor(segment: SegmentRecord): SpaceCheck {
     return {
       refusal: () => this.#rejection(segment),
       explain: (error) => this.#options.space.explain(error),

@@ -10,8 +10,8 @@ test.each([
   ['large', { entries: 999, sizeBytes: 5000 }, true, 'bytes'],
   ['full, without room for the next', { entries: 1000, sizeBytes: 5000 }, false, null],
   ['at the end of its growth', { entries: SEGMENT_ENTRIES_MAX, sizeBytes: 1 }, false, 'entries'],
-] as const)('whyFull() of a segment that is %s', (_, segment, hasRoom, reason) => {
-  expect(whyFull(segment, CONFIG, hasRoom)).toBe(reason);
+] as const)('whyFull() of a segment that is %s', (_, segment, hasCapacity, reason) => {
+  expect(whyFull(segment, CONFIG, hasCapacity)).toBe(reason);
 });
 
 test.each([

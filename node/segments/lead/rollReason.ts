@@ -53,7 +53,7 @@ export function segmentLimits(
 
 /**
  * Why a segment should be closed now; null if it is not full.
- * @param hasRoom - Whether the metadata has capacity for a successor. Without it, a close is
+ * @param hasCapacity - Whether the metadata has capacity for a successor. Without it, a close is
  *   rejected, and a leader that has frozen itself for the close never continues; only a recovery
  *   does.
  */
@@ -67,10 +67,10 @@ export function whyFull(
     maxSegmentEntries,
     maxSegmentBytes,
   }: Pick<ClusterConfig, 'maxSegmentEntries' | 'maxSegmentBytes'>,
-  hasRoom: boolean,
+  hasCapacity: boolean,
 ): RollReason | null {
   if (span >= SEGMENT_ENTRIES_MAX) return 'entries';
-  if (!hasRoom) return null;
+  if (!hasCapacity) return null;
   if (entries >= maxSegmentEntries) return 'entries';
   return sizeBytes >= maxSegmentBytes ? 'bytes' : null;
 }

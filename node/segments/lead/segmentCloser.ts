@@ -12,7 +12,7 @@ import { ROLL_SEGMENT } from '../../../protocol/peer/replicas.ts';
 import { CLOSE_SEGMENT } from '../../../protocol/peer/requests.ts';
 import type { Metrics } from '../../metrics/metrics.ts';
 import type { SegmentLeader } from '../../replication/segmentLeader.ts';
-import { hasRoomForSegment, settingsOf } from '../../state/queries.ts';
+import { canAddSegment, settingsOf } from '../../state/queries.ts';
 import type { SegmentRecord } from '../../state/types.ts';
 import type { ReplicaTail } from '../../storage/types.ts';
 import { CloseQueue } from './closeQueue.ts';
@@ -142,7 +142,7 @@ export class SegmentCloser {
 
   #canOpenSuccessor({ segment }: SegmentLeader): boolean {
     const metadata = this.#options.metadata.state;
-    return hasRoomForSegment(metadata, segment.topic, segment.partition);
+    return canAddSegment(metadata, segment.topic, segment.partition);
   }
 
   #closeInTurn(leader: SegmentLeader, reason: RollReason): void {

@@ -337,7 +337,7 @@ export class SegmentManager implements SegmentAppender {
       spares: this.#spares,
       unsettled: this.#unsettled,
       isDown: ({ nodeId }) => !session.aliveNodeIds.has(nodeId),
-      room: this.#disks.roomOf(segment),
+      space: this.#disks.spaceCheckFor(segment),
       isLeaseHeld: () => {
         const current = metadata.state.segments.get(segmentId);
         return session.isFresh && current !== undefined && this.#isMine(current);

@@ -123,7 +123,7 @@ export class ClusterAdmin {
     // A fresh count of very many segments would outlast the request, but a retry finds this one.
     let { status } = await controller.census.countPromptly();
     if (status.disks.length === 0 || status.unreportedNodes.length > 0)
-      ({ status } = await controller.census.countAfresh());
+      ({ status } = await controller.census.recount());
     const risk = status.disks.find((each) => each.diskId === diskId);
     return { segments, blocked: risk?.irreplaceable.segments ?? segments };
   }

@@ -9,7 +9,7 @@ import { survivalOf } from '../../controller/placement/survival.ts';
 import { blockedQueuesOf } from '../../coordinators/shares/blockedQueues.ts';
 import { policyConflictsOf } from './policyConflicts.ts';
 import { unmatchedPrincipalsOf } from '../../state/access.ts';
-import { neediestTopic, registeredDisk } from '../../state/queries.ts';
+import { mostReplicatedTopic, registeredDisk } from '../../state/queries.ts';
 import type { SegmentRecord } from '../../state/types.ts';
 import type { IndexedMetadata } from '../../state/mutableMetadata.ts';
 import { votersMax } from '../../state/voterCount.ts';
@@ -31,7 +31,7 @@ export function clusterStatusOf(view: ClusterView, count?: ReplicaCount): Cluste
       ...degradationOf(view, member),
     })),
     topics: metadata.topics.size,
-    replicasMax: neediestTopic(metadata)?.replication.replicas ?? 1,
+    replicasMax: mostReplicatedTopic(metadata)?.replication.replicas ?? 1,
     ...segmentsAndReplicas(view, count),
     limits: limitUsageOf(metadata),
     ...(unmatched.size > 0 && {
@@ -130,6 +130,8 @@ function segmentCounts(view: ClusterView): ClusterStatus['segments'] {
 
 /** Whether fewer than W of its disks have room. */
 function isFull({ members }: ClusterView, { ensemble, ackQuorum }: SegmentRecord): boolean {
-  const withRoom = ensemble.filter(({ nodeId }) => members.get(nodeId)?.disk?.space !== 'Full');
-  return withRoom.length < ackQuorum;
+  const withFreeSpace = ensemble.filter(
+    ({ nodeId }) => members.get(nodeId)?.disk?.space !== 'Full',
+  );
+  return withFreeSpace.length < ackQuorum;
 }

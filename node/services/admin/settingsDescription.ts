@@ -8,7 +8,7 @@ import {
 } from '../../../base/configs/topicSettings.ts';
 import type { TopicSettingName, TopicSettings } from '../../../base/configs/topicSettings.ts';
 import type { DescribeSettingsResponse } from '../../../protocol/client/describeSettings.ts';
-import { batchRoom, recordRoom } from '../../../protocol/client/sizeLimits.ts';
+import { largestBatchBytes, largestRecordBytes } from '../../../protocol/client/sizeLimits.ts';
 import { segmentAgeMaxMs } from '../../segments/lead/rollReason.ts';
 import type { Metadata } from '../../state/types.ts';
 import type { ServerLimits } from '../../server/serverContext.ts';
@@ -24,7 +24,9 @@ export function describeSettings(
   limits: ServerLimits,
 ): Omit<DescribeSettingsResponse, 'sizes'> {
   const effective = effectiveSettings(topicDefaults, own);
-  const frameRecordBytes = recordRoom(batchRoom(frameLimitFor(limits, effective.maxRecordBytes)));
+  const frameRecordBytes = largestRecordBytes(
+    largestBatchBytes(frameLimitFor(limits, effective.maxRecordBytes)),
+  );
   const builtIn: Readonly<Record<TopicSettingName, number>> = {
     retentionMs: UNLIMITED,
     retentionBytes: UNLIMITED,

@@ -5,29 +5,29 @@ import type { Machine, SimCluster } from '../simCluster.ts';
 import { cutBoth } from '../stage.ts';
 import { degradedIn } from './verdicts.ts';
 
-export interface Patient {
+export interface FaultTarget {
   readonly cluster: SimCluster;
   readonly victim: Machine;
   /** In random order. */
   readonly others: readonly Machine[];
 }
 
-export interface Ailment {
+export interface HostFault {
   /** Begins the fault. @returns what ends it. */
-  readonly strike: (patient: Patient) => () => void;
+  readonly inject: (target: FaultTarget) => () => void;
   /** How long it lasts and pauses, if it comes and goes. */
   readonly rhythmMs?: readonly [bad: number, good: number];
   /** Who may be degraded for it, if not the victim. */
   readonly blames?: 'EitherEnd' | 'Nobody' | 'Anyone';
   /** Degrading cannot end it, so applications may be slow. At most one node may be tried. */
   readonly isIncurable?: true;
-  readonly strikesLeader?: true;
+  readonly targetsLeader?: true;
 }
 
-function ofNetwork(impair: (patient: Patient) => void): Ailment['strike'] {
-  return (patient) => {
-    impair(patient);
-    return () => patient.cluster.network.heal();
+function ofNetwork(impair: (target: FaultTarget) => void): HostFault['inject'] {
+  return (target) => {
+    impair(target);
+    return () => target.cluster.network.heal();
   };
 }
 
@@ -51,7 +51,7 @@ function starve(cluster: SimCluster, pauseMs: (machine: Machine) => number): () 
 }
 
 /** The work is too much for any node, and moves on to the next when one is degraded. */
-function overload({ cluster, victim, others }: Patient): () => void {
+function overload({ cluster, victim, others }: FaultTarget): () => void {
   let queue = [victim, ...others];
   return starve(cluster, (machine) => {
     if (machine === queue[0] && degradedIn(cluster).includes(machine))
@@ -61,7 +61,7 @@ function overload({ cluster, victim, others }: Patient): () => void {
 }
 
 /** Only the victim knows of its slow disk, so it is the only one to know of its degradation. */
-function unreportedDisk({ cluster, victim }: Patient): () => void {
+function unreportedDisk({ cluster, victim }: FaultTarget): () => void {
   cluster.network.lostApiKeys.set(victim.address, REPORT_HEALTH.apiKey);
   const restoreDisk = slowSyncs([victim], 700);
   return () => {
@@ -72,51 +72,51 @@ function unreportedDisk({ cluster, victim }: Patient): () => void {
 
 const isolate = ofNetwork(({ cluster, victim }) => cluster.network.isolate(victim.address));
 
-export const AILMENTS: Readonly<Record<string, Ailment>> = {
-  isolated: { strike: isolate },
-  flapping: { strike: isolate, rhythmMs: [3000, 4000] },
+export const HOST_FAULTS: Readonly<Record<string, HostFault>> = {
+  isolated: { inject: isolate },
+  flapping: { inject: isolate, rhythmMs: [3000, 4000] },
   inbound: {
-    strike: ofNetwork(({ cluster, victim, others }) => {
+    inject: ofNetwork(({ cluster, victim, others }) => {
       for (const { address } of others) cluster.network.cut(address, victim.address);
     }),
   },
   outbound: {
-    strike: ofNetwork(({ cluster, victim, others }) => {
+    inject: ofNetwork(({ cluster, victim, others }) => {
       for (const { address } of others) cluster.network.cut(victim.address, address);
     }),
   },
-  mtu: { strike: ofNetwork(({ cluster, victim }) => cluster.network.jam(victim.address)) },
+  mtu: { inject: ofNetwork(({ cluster, victim }) => cluster.network.jam(victim.address)) },
   link: {
-    strike: ofNetwork(({ cluster, victim, others: [other = victim] }) =>
+    inject: ofNetwork(({ cluster, victim, others: [other = victim] }) =>
       cutBoth(cluster, victim, other),
     ),
     blames: 'EitherEnd',
   },
   throttled: {
-    strike: ({ victim: { process } }) => {
+    inject: ({ victim: { process } }) => {
       process?.pause();
       return () => process?.resume();
     },
     rhythmMs: [490, 10],
   },
-  syncSpikes: { strike: ({ victim }) => slowSyncs([victim], 1500), rhythmMs: [1500, 3000] },
+  syncSpikes: { inject: ({ victim }) => slowSyncs([victim], 1500), rhythmMs: [1500, 3000] },
   allSlow: {
-    strike: ({ cluster }) => slowSyncs(cluster.machines, 450),
+    inject: ({ cluster }) => slowSyncs(cluster.machines, 450),
     blames: 'Nobody',
     isIncurable: true,
   },
   crowdedHost: {
-    strike: ({ cluster, victim }) => starve(cluster, (machine) => (machine === victim ? 400 : 190)),
+    inject: ({ cluster, victim }) => starve(cluster, (machine) => (machine === victim ? 400 : 190)),
     blames: 'Nobody',
     isIncurable: true,
   },
-  overload: { strike: overload, blames: 'Anyone', isIncurable: true },
+  overload: { inject: overload, blames: 'Anyone', isIncurable: true },
   lateLeader: {
-    strike: ({ cluster: { network }, victim }) => {
+    inject: ({ cluster: { network }, victim }) => {
       network.distancesMs.set(victim.address, 150);
       return () => network.distancesMs.clear();
     },
-    strikesLeader: true,
+    targetsLeader: true,
   },
-  unreportedDisk: { strike: unreportedDisk, strikesLeader: true, isIncurable: true },
+  unreportedDisk: { inject: unreportedDisk, targetsLeader: true, isIncurable: true },
 };

@@ -13,8 +13,8 @@ import { reachLevel } from '../versionScenarios.ts';
 import type { Machine, SimCluster } from '../simCluster.ts';
 import { metadataLeader, shuffled } from '../stage.ts';
 import { eventually } from '../store/administration.ts';
-import { AILMENTS } from './hostFaults.ts';
-import type { Ailment, Patient } from './hostFaults.ts';
+import { HOST_FAULTS } from './hostFaults.ts';
+import type { HostFault, FaultTarget } from './hostFaults.ts';
 import { Application } from './application.ts';
 import { Verdicts, degradedIn } from './verdicts.ts';
 
@@ -56,12 +56,12 @@ async function endure(
   { cluster, random }: BankWorld,
   applications: readonly Application[],
 ): Promise<void> {
-  const [name, ailment] = pick(random, Object.entries(AILMENTS));
+  const [name, hostFault] = pick(random, Object.entries(HOST_FAULTS));
   const leader = assertDefined(metadataLeader(cluster), 'A calm cluster has a leader');
   const victim =
-    (ailment.strikesLeader ?? chance(random, 0.3)) ? leader : pick(random, cluster.machines);
+    (hostFault.targetsLeader ?? chance(random, 0.3)) ? leader : pick(random, cluster.machines);
   const others = shuffled(random, cluster.machines).filter((each) => each !== victim);
-  const { blames = 'Victim', isIncurable = false } = ailment;
+  const { blames = 'Victim', isIncurable = false } = hostFault;
   const blamed = {
     Victim: [victim],
     EitherEnd: [victim, others[0]],
@@ -70,7 +70,7 @@ async function endure(
   }[blames];
   const fault = `${name} on node ${victim.nodeId}`;
   cluster.trace(null, `nemesis: ${fault}`);
-  const cure = afflict({ cluster, victim, others }, ailment);
+  const heal = injectFault({ cluster, victim, others }, hostFault);
   const faultMs = pick(random, FAULTS_MS);
   const verdicts = new Verdicts(cluster);
   for (let elapsedMs = 0; elapsedMs < faultMs; elapsedMs += POLL_MS) {
@@ -85,7 +85,7 @@ async function endure(
     if (!isIncurable && elapsedMs >= SETTLE_MS) checkProgress(cluster, applications, when);
   }
   if (!isIncurable) await checkDiagnosis(cluster, victim, fault);
-  cure();
+  heal();
 }
 
 function checkProgress(
@@ -116,16 +116,16 @@ async function checkDiagnosis(cluster: SimCluster, victim: Machine, fault: strin
 }
 
 /** @returns what ends the fault. */
-function afflict(patient: Patient, { strike, rhythmMs }: Ailment): () => void {
-  if (rhythmMs === undefined) return strike(patient);
-  const { scheduler } = patient.cluster;
+function injectFault(target: FaultTarget, { inject, rhythmMs }: HostFault): () => void {
+  if (rhythmMs === undefined) return inject(target);
+  const { scheduler } = target.cluster;
   const [badMs, goodMs] = rhythmMs;
-  let isCured = false;
+  let isHealed = false;
   const relapse = (): void => {
-    if (isCured) return;
-    scheduler.schedule(badMs, strike(patient));
+    if (isHealed) return;
+    scheduler.schedule(badMs, inject(target));
     scheduler.schedule(badMs + goodMs, relapse);
   };
   relapse();
-  return () => (isCured = true);
+  return () => (isHealed = true);
 }

@@ -102,7 +102,7 @@ function textOf(position: AnyPosition): string {
 function refusalOf(state: MutableMetadata, commit: AnyCommit): Refusal | null {
   const { group, positions } = commit;
   if (!isGroupName(group, state.featureLevel)) return { position: 0, code: 'MALFORMED' };
-  let room = roomFor(state, group);
+  let remaining = remainingCapacity(state, group);
   for (const [position, asked] of positions.entries()) {
     const current = positionIn(state, group, asked);
     const code = problemOf(state, asked);
@@ -111,8 +111,8 @@ function refusalOf(state: MutableMetadata, commit: AnyCommit): Refusal | null {
     if (!isRepeat && !isUnchanged(state, current, commit)) return { position, code: 'CONFLICT' };
     if (isOvergrown(state, current, asked)) return { position, code: 'LIMIT_REACHED' };
     if (current !== undefined || asked.offset === null) continue;
-    if (room === 0) return { position, code: 'LIMIT_REACHED' };
-    room -= 1;
+    if (remaining === 0) return { position, code: 'LIMIT_REACHED' };
+    remaining -= 1;
   }
   return null;
 }
@@ -165,7 +165,7 @@ function isUnchanged(
 }
 
 /** How many more positions a group may have. */
-function roomFor(state: MutableMetadata, group: string): number {
+function remainingCapacity(state: MutableMetadata, group: string): number {
   if (isFullFor(state, group)) return 0;
   const topics = state.groups.get(group);
   if (topics === undefined) return MAX_POSITIONS_PER_GROUP;

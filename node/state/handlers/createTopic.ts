@@ -68,7 +68,7 @@ export function whyNotCreated(state: IndexedMetadata, wanted: WantedTopic): Refu
   return (
     checkName(state, wanted.name) ??
     checkReplication(state, wanted) ??
-    checkRoom(state, wanted.partitions)
+    checkTopicCapacity(state, wanted.partitions)
   );
 }
 
@@ -107,7 +107,7 @@ function checkReplication(
   return null;
 }
 
-function checkRoom(state: IndexedMetadata, partitions: number): Refusal | null {
+function checkTopicCapacity(state: IndexedMetadata, partitions: number): Refusal | null {
   if (partitions < 1 || partitions > maxTopicPartitionsAt(state)) {
     return refuse(
       'MALFORMED',

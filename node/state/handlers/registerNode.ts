@@ -25,7 +25,8 @@ type Registration = CommandOf<'RegisterNode'>;
 /** Registers a boot; the value is the node. */
 export function registerNode(state: MutableMetadata, command: Registration): ApplyResult {
   const { node, bootEpoch, bootNonce, sessionTimeoutMs } = command;
-  const refusal = checkFields(command) ?? checkIdentity(state, command) ?? checkRoom(state, node);
+  const refusal =
+    checkFields(command) ?? checkIdentity(state, command) ?? checkCapacity(state, node);
   if (refusal !== null) return refusal;
   const { diskId, nodeId } = node;
   const boot = { bootEpoch, bootNonce, sessionTimeoutMs };
@@ -116,7 +117,7 @@ function registeredDiskOf(state: MutableMetadata, nodeId: NodeId): DiskRecord | 
   return undefined;
 }
 
-function checkRoom(state: MutableMetadata, node: NodeRecord): Refusal | null {
+function checkCapacity(state: MutableMetadata, node: NodeRecord): Refusal | null {
   if (!state.nodes.has(node.nodeId) && state.nodes.size >= MAX_NODES) {
     return refuse('LIMIT_REACHED', `Cannot register a node: a cluster has up to ${MAX_NODES}`);
   }

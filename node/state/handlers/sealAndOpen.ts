@@ -43,7 +43,7 @@ export function sealAndOpen(state: MutableMetadata, command: SealAndOpen): Apply
   if (refusal !== null) return refusal;
   const topic = topicOf(state, segment);
   const planRefusal =
-    checkRoom(state, segment, command) ?? checkPlan(state, command.next, topic.replication);
+    checkCapacity(state, segment, command) ?? checkPlan(state, command.next, topic.replication);
   if (planRefusal !== null) return planRefusal;
   return seal(state, segment, command);
 }
@@ -184,7 +184,7 @@ function checkQuorum(
  * segment without room, and the segment keeps growing. If the leader had already begun to close it,
  * it is frozen, and a recovery ends it.
  */
-function checkRoom(
+function checkCapacity(
   state: MutableMetadata,
   segment: SegmentRecord,
   command: SealAndOpen,

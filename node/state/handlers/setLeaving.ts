@@ -1,7 +1,7 @@
 /** SetLeaving: begins or cancels a node's decommission; the other nodes take over what it has. */
 import type { ApplyResult, CommandOf } from '../commands.ts';
 import type { MutableMetadata } from '../mutableMetadata.ts';
-import { neediestTopic, registeredPlaces } from '../queries.ts';
+import { mostReplicatedTopic, registeredPlaces } from '../queries.ts';
 import { done, refuse } from '../result.ts';
 import type { Refusal } from '../result.ts';
 
@@ -29,7 +29,7 @@ function checkRest(state: MutableMetadata, nodeId: number): Refusal | null {
   const rest = registeredPlaces(state).filter(
     (place) => place.nodeId !== nodeId && !state.leavingNodes.has(place.nodeId),
   ).length;
-  const topic = neediestTopic(state);
+  const topic = mostReplicatedTopic(state);
   const wanted = topic?.replication.replicas ?? 1;
   if (wanted <= rest) return null;
   const remaining = `${rest} ${rest === 1 ? 'node' : 'nodes'} would remain`;

@@ -377,10 +377,10 @@ const makeMove: Make = (source) => {
 const makeOffer: Make = (source) => {
   const { random } = source;
   const segment = source.segment('SEALED');
-  const [stranger] = source.places(1);
-  if (segment === null || stranger === undefined) return null;
+  const [unplanned] = source.places(1);
+  if (segment === null || unplanned === undefined) return null;
   const planned = segment.partialPlaces;
-  const place = planned.length > 0 && chance(random, 0.95) ? pick(random, planned) : stranger;
+  const place = planned.length > 0 && chance(random, 0.95) ? pick(random, planned) : unplanned;
   const seenAt = chance(random, 0.8) ? source.state.lastApplied : earlierIndex(source);
   return { type: 'OfferCopy', segmentId: segment.segmentId, place, seenAt };
 };

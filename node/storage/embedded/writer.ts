@@ -57,7 +57,7 @@ export class TopicWriter implements Sealable {
   pushValue(value: Uint8Array, timestampMs: number | undefined): Offset {
     const builder = this.#builder;
     const sizeBytes = builder.sizeBytes + value.length + RECORD_OVERHEAD_BYTES_MAX;
-    if (sizeBytes > this.#admittedBytes) this.#makeRoom(value.length);
+    if (sizeBytes > this.#admittedBytes) this.#ensureCapacity(value.length);
     const at = this.#firstOffset + builder.count;
     const isAdded = builder.appendValue(value, timestampMs ?? this.#batchTimeMs);
     assert(isAdded, 'A record fits into a batch that has been given room for it');
@@ -68,7 +68,7 @@ export class TopicWriter implements Sealable {
     const bytes = sizeOf(record);
     const builder = this.#builder;
     if (builder.sizeBytes + bytes + RECORD_OVERHEAD_BYTES_MAX > this.#admittedBytes)
-      this.#makeRoom(bytes);
+      this.#ensureCapacity(bytes);
     const at = this.#firstOffset + builder.count;
     if (record.timestampMs === NO_TIME) record.timestampMs = this.#batchTimeMs;
     const isAdded = builder.append(record);
@@ -116,7 +116,7 @@ export class TopicWriter implements Sealable {
   }
 
   /** Begins a batch, or lets it grow. This work is done once for many records. */
-  #makeRoom(bytes: number): void {
+  #ensureCapacity(bytes: number): void {
     this.#log.checkUsable();
     checkRecordSize(bytes);
     const builder = this.#builder;

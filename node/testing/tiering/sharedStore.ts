@@ -44,19 +44,19 @@ export function drop(world: TieredCluster, topic: string): Promise<string> {
   return world.propose({ type: 'DeleteTopic', ...world.metadata.topics.get(topic)! });
 }
 
-export async function heirOf(
+export async function startSuccessor(
   world: TieredCluster,
   seed: number,
   tiering: Partial<TieringSettings>,
 ): Promise<TieredCluster> {
-  const heir = new TieredCluster({
+  const successor = new TieredCluster({
     seed,
     nodeCount: 1,
     store: world.store,
     tiering,
     restore: sourceOf(world),
   });
-  await startBeside(world, heir);
-  await heir.nextCut();
-  return heir;
+  await startBeside(world, successor);
+  await successor.nextCut();
+  return successor;
 }

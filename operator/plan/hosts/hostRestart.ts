@@ -23,13 +23,18 @@ export function handOverFrom(
   const { cluster } = observed.admin;
   const from = cluster?.nodes.find(({ nodeId }) => nodeId === leader);
   if (cluster === null || from?.host !== host) return null;
-  const heir = cluster.nodes.find(
+  const successor = cluster.nodes.find(
     (node) => node.host !== host && node.role === 'Voter' && node.degraded === undefined,
   );
-  if (heir === undefined) return null; // a stopping leader still tries to hand over
+  if (successor === undefined) return null; // a stopping leader still tries to hand over
   const step = `moving the metadata leadership away from the host ${host}`;
   return {
-    risky: { type: 'TransferLeadership', from: from.nodeId, to: heir.nodeId, epoch: cluster.epoch },
+    risky: {
+      type: 'TransferLeadership',
+      from: from.nodeId,
+      to: successor.nodeId,
+      epoch: cluster.epoch,
+    },
     operation: { kind, ordinal: from.nodeId, step, blockedBy: null },
     requeueAfterMs: POLL_MS,
     isLast: true,

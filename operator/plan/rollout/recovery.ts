@@ -6,8 +6,8 @@
 import type { PodView } from '../../observe/types.ts';
 import {
   failingPlace,
-  homelessPlace,
-  isHomeless,
+  findPlaceWithoutHost,
+  needsHost,
   isPaused,
   isRevisionKnown,
   servesNothing,
@@ -29,14 +29,14 @@ const LASTING_TROUBLES: ReadonlySet<string | null> = new Set([
 
 export function recover(situation: Situation): Step | null {
   if (!isRevisionKnown(situation) || isPaused(situation)) return null;
-  const isHostWanted = homelessPlace(situation) !== null;
+  const isHostWanted = findPlaceWithoutHost(situation) !== null;
   const broken = situation.places.find(
     (place) =>
       !place.isCurrent &&
       servesNothing(situation, place) &&
       place.pod?.isDeleting === false &&
       isToBeMoved(situation, place) &&
-      (!isHostWanted || isHomeless(situation, place)),
+      (!isHostWanted || needsHost(situation, place)),
   );
   if (broken?.pod === undefined || broken.pod === null) return null;
   const { name, uid, trouble } = broken.pod;

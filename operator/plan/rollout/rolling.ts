@@ -14,7 +14,7 @@ import {
   awaited,
   failingPlace,
   failureOf,
-  homelessPlace,
+  findPlaceWithoutHost,
   isPaused,
   isRevisionKnown,
   lastFailure,
@@ -304,12 +304,12 @@ export function restart(
   const { ordinal, pod, canRestart } = place;
   const term = termOf(situation);
   if (term === null) return unknown('the metadata has no leader');
-  const homeless = homelessPlace(situation);
-  if (homeless !== null) return hostWanted(situation, ordinal, homeless);
+  const unscheduled = findPlaceWithoutHost(situation);
+  if (unscheduled !== null) return hostWanted(situation, ordinal, unscheduled);
   if (canRestart === null)
     return unknown(`it is not known yet whether node ${ordinal} can be restarted`);
   if (!canRestart.isAllowed) return refused(ordinal, canRestart);
-  if (ordinal === term.leader && hasHeir(situation, ordinal)) return handOver(term);
+  if (ordinal === term.leader && hasSuccessor(situation, ordinal)) return handOver(term);
   return {
     risky: {
       type: 'RestartPod',
@@ -347,14 +347,14 @@ function whyOutdated({ observed }: Situation, place: Place | undefined): string 
 function hostWanted(
   situation: Situation,
   ordinal: number,
-  { ordinal: homeless, pod }: Place,
+  { ordinal: unscheduled, pod }: Place,
 ): Step {
   const isLong = wasRolling(situation) && waitedMs(situation, null) > MISSING_MS;
-  if (pod === null && isLong) return podWanted(situation, homeless);
-  if (pod?.isUnscheduled !== true) return unknown(`node ${homeless} has no host yet`);
+  if (pod === null && isLong) return podWanted(situation, unscheduled);
+  if (pod?.isUnscheduled !== true) return unknown(`node ${unscheduled} has no host yet`);
   const message =
-    `${whyUnscheduled(situation.observed, pod)}. A restart of node ${ordinal} could give its host to node ${homeless}. Node ${ordinal}, whose volume is there, could then not come back. ` +
-    `${wayToHost(situation, pod)}, or set spec.replicas back if node ${homeless} is the last one`;
+    `${whyUnscheduled(situation.observed, pod)}. A restart of node ${ordinal} could give its host to node ${unscheduled}. Node ${ordinal}, whose volume is there, could then not come back. ` +
+    `${wayToHost(situation, pod)}, or set spec.replicas back if node ${unscheduled} is the last one`;
   return blocked(ordinal, { type: 'UpgradeBlocked', reason: 'NodeWithoutHost', message });
 }
 
@@ -382,7 +382,7 @@ function isBudgetOfMembers({ places }: Situation): boolean {
 }
 
 /** Whether another voter can take over the metadata leadership. */
-function hasHeir({ observed }: Situation, leader: number): boolean {
+function hasSuccessor({ observed }: Situation, leader: number): boolean {
   const { nodes } = observed.admin.cluster ?? { nodes: [] };
   return nodes.some(({ nodeId, role }) => role === 'Voter' && nodeId !== leader);
 }

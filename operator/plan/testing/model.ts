@@ -66,7 +66,7 @@ export class ModelCluster {
   /** Kinds that the API server does not have, and why. */
   readonly unserved = new Map<string, string>();
   /** Images whose nodes serve, and whose pods never get ready. */
-  readonly sickImages = new Set<string>();
+  readonly unreadyImages = new Set<string>();
   /** Places whose pods find no host. */
   readonly hostless = new Set<number>();
   /** Places whose hosts are gone from Kubernetes, with the disks. */
@@ -420,7 +420,7 @@ export class ModelCluster {
   }
 
   #isReady({ ordinal, image }: ModelPod): boolean {
-    return this.#nodes.isUp(ordinal) && !this.sickImages.has(image) && !this.isCutOff;
+    return this.#nodes.isUp(ordinal) && !this.unreadyImages.has(image) && !this.isCutOff;
   }
 
   #troubleOf({ ordinal, image, isStarted, goneByMs }: ModelPod): string | null {

@@ -86,7 +86,7 @@ export class ModelNodes {
   /** Nobody catches up. */
   isSlow = false;
   /** What the nodes tell is from memory, in which every member is alive. */
-  isCredulous = false;
+  hasStaleStatus = false;
   /** Who has been told to stop, and answers still. */
   readonly stopping = new Set<number>();
   /** The leader's survey of failure domains. */
@@ -399,10 +399,10 @@ export class ModelNodes {
 
   transferLeadership(epoch: number, to: number | null = null): RefusalReason | null {
     if (epoch !== this.#epoch) return 'StaleEpoch';
-    const heir =
+    const successor =
       to ?? this.#voters.find((ordinal) => this.isUp(ordinal) && ordinal !== this.#leader);
-    if (heir === undefined) return 'AnotherNodeIsDown';
-    this.#leader = heir;
+    if (successor === undefined) return 'AnotherNodeIsDown';
+    this.#leader = successor;
     this.#epoch += 1;
     return null;
   }
@@ -500,7 +500,7 @@ export class ModelNodes {
       clientAddress: '',
       httpAddress: '',
       listeners: this.listeners.get(nodeId) ?? {},
-      isAlive: this.isCredulous || this.isUp(nodeId),
+      isAlive: this.hasStaleStatus || this.isUp(nodeId),
       isDraining: this.#isDraining(nodeId),
       isDiskWritable: true,
       ...(this.lostDisks.has(diskId) ? { isDiskLost: true } : {}),

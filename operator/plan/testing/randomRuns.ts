@@ -171,7 +171,7 @@ function run(
   const cluster = new ModelCluster(replicas);
   wantVoters(cluster, metadataVoters);
   cluster.badImages.add('bad');
-  cluster.sickImages.add('sick');
+  cluster.unreadyImages.add('sick');
   if (hasBegun) settle(cluster);
   for (const event of happenings) {
     happen(cluster, event);

@@ -3,7 +3,7 @@ import type { DiskStatus } from '../../../protocol/admin/types.ts';
 import type { Judgement } from '../../api/conditions.ts';
 import type { Situation } from '../situation.ts';
 
-const MAKE_ROOM = 'Delete records or topics, or expand the volumes';
+const FREE_SPACE_ADVICE = 'Delete records or topics, or expand the volumes';
 const AWAIT_UPLOADS =
   'Segments are waiting for their upload: check ObjectStoreReady, slow the producers, or expand the volumes';
 
@@ -52,7 +52,9 @@ export function hasFullDisk(situation: Situation): boolean {
 }
 
 function remedyOf({ observed }: Situation): string {
-  return (observed.admin.cluster?.tiering?.pendingBytes ?? 0) > 0 ? AWAIT_UPLOADS : MAKE_ROOM;
+  return (observed.admin.cluster?.tiering?.pendingBytes ?? 0) > 0
+    ? AWAIT_UPLOADS
+    : FREE_SPACE_ADVICE;
 }
 
 function disksOf({ observed }: Situation): readonly NodeDisk[] {

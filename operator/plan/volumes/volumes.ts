@@ -41,18 +41,18 @@ export function keepNewVolume(desired: Desired, { cluster, statefulSet: view }: 
 }
 
 /** The rest of this reconcile. */
-export interface Surroundings {
+export interface ReconcileContext {
   /** Rejected writes and actions. */
   readonly remarks: readonly Finding[];
   /** No other operation is in progress. */
   readonly isQuiet: boolean;
 }
 
-const ALONE: Surroundings = { remarks: [], isQuiet: true };
+const ALONE: ReconcileContext = { remarks: [], isQuiet: true };
 
-export function changeVolumes(situation: Situation, surroundings = ALONE): readonly Step[] {
+export function changeVolumes(situation: Situation, context = ALONE): readonly Step[] {
   const { observed, statefulSet, bootstrapDisk } = situation;
-  const { remarks, isQuiet } = surroundings;
+  const { remarks, isQuiet } = context;
   const present = statefulSet === null ? null : newVolumeOf(statefulSet.object);
   if (statefulSet === null || present === null) return [];
   const wanted = wantedVolume(observed.cluster);

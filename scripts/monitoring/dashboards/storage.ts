@@ -235,7 +235,7 @@ const disks: Row = {
   ],
 };
 
-const roomAndMoves: Row = {
+const spaceAndMoves: Row = {
   title: 'Capacity, retention and moves',
   panels: [
     graph({
@@ -350,5 +350,5 @@ export const STORAGE: Dashboard = {
   description:
     'The metadata of a Walrus cluster, its segments and replicas, its disks, and the traffic between its nodes.',
   variables: [...clusterVariables('walrus_raft_term'), POD_VARIABLE],
-  rows: [metadata, segments, disks, roomAndMoves, compactionAndTransactions, memoryAndPeers],
+  rows: [metadata, segments, disks, spaceAndMoves, compactionAndTransactions, memoryAndPeers],
 };

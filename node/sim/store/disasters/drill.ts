@@ -104,7 +104,7 @@ export class Drill {
       () => this.#site.interrupt(),
       () => this.#loseKeys(),
       () => this.#undelete(),
-      () => this.#reviveFormer(),
+      () => this.#restartOriginal(),
     ];
     for (let left = between(this.#random, 1, TROUBLE_COUNT_MAX); left > 0; left -= 1) {
       await pick(this.#random, troubles)();
@@ -155,7 +155,7 @@ export class Drill {
   }
 
   /** The original returns after its objects were adopted, and deletes its topics. */
-  async #reviveFormer(): Promise<void> {
+  async #restartOriginal(): Promise<void> {
     const former = this.#former;
     const { clusterId } = this.#source;
     if (former === null) return;
