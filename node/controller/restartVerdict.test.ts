@@ -14,7 +14,7 @@ import type { ServerId } from '../raft/types.ts';
 import { applyCommand } from '../state/apply.ts';
 import { MutableMetadata } from '../state/mutableMetadata.ts';
 import type { IndexedMetadata } from '../state/mutableMetadata.ts';
-import { CommandSource } from '../state/testing/commandGenerator.ts';
+import { CommandSource } from '../state/testing/commandSource.ts';
 import {
   CONFIG,
   TestCluster,

@@ -14,7 +14,8 @@ import type { RaftNode, RaftStatus, ServerId, StateMachine } from '../raft/types
 import type { MetadataChange } from '../state/change.ts';
 import { encodeCommand } from '../state/codec/commandCodec.ts';
 import { MAX_COMMAND_BYTES } from '../state/limits.ts';
-import type { ApplyResult, Command } from '../state/commands.ts';
+import type { ApplyResult } from '../state/applyResult.ts';
+import type { Command } from '../state/commands.ts';
 import { checkLevel, levelOf } from '../state/featureLevel.ts';
 import type { MetadataStateMachine } from '../state/metadataStateMachine.ts';
 import type { IndexedMetadata } from '../state/mutableMetadata.ts';

@@ -1,7 +1,8 @@
 /** The replicated metadata, as one node sees and changes it. */
 import type { LogIndex } from '../../base/units.ts';
 import type { MetadataChange } from '../state/change.ts';
-import type { ApplyResult, ApplyValue, Command } from '../state/commands.ts';
+import type { ApplyResult, ApplyValue } from '../state/applyResult.ts';
+import type { Command } from '../state/commands.ts';
 import type { IndexedMetadata } from '../state/mutableMetadata.ts';
 
 /** Proposes a command. Resolves with its result once it is applied here. */

@@ -14,7 +14,7 @@ import type { Sliced } from '../../base/scheduling/sliced.ts';
 import type { NodeParts } from '../start/nodeParts.ts';
 import { COMMAND_NUMBERS } from '../state/codec/commandCodec.ts';
 import { RELEASED_VERSION } from '../state/codec/snapshotVersions.ts';
-import type { ApplyResult } from '../state/commands.ts';
+import type { ApplyResult } from '../state/applyResult.ts';
 import { MetadataStateMachine } from '../state/metadataStateMachine.ts';
 
 /** The highest numbers that the release knows. */

@@ -5,7 +5,8 @@
  */
 import { assert, assertNever } from '../../base/assert.ts';
 import type { LogIndex } from '../../base/units.ts';
-import type { ApplyResult, Command } from './commands.ts';
+import type { ApplyResult } from './applyResult.ts';
+import type { Command } from './commands.ts';
 import { addPartitions } from './handlers/addPartitions.ts';
 import { advanceLogStart } from './handlers/advanceLogStart.ts';
 import { alterRules } from './handlers/alterRules.ts';

@@ -1,18 +1,16 @@
 /**
  * The commands that Raft replicates. Each is decided by its proposer (who may use clocks,
  * randomness and knowledge of who is alive) and checked by `apply` against the state as it is when
- * the command is applied: compare-and-set, never "whatever is there now". A refusal is a result,
- * the same on every node.
+ * the command is applied: compare-and-set, never "whatever is there now".
  */
 import type { AccessRule, UserRecord } from '../../base/access/access.ts';
-import type { ErrorCode } from '../../base/errors.ts';
 import type { ListenerAddress } from '../../base/net/listeners.ts';
 import type { TopicSettingChanges, TopicSettings } from '../../base/configs/topicSettings.ts';
 import type { UserLimitChanges } from '../../base/access/userLimits.ts';
 import type { LogIndex, NodeId, Offset, SegmentId } from '../../base/units.ts';
 import type { ShareCommand } from './shares.ts';
 import type { TieringCommand } from './tiering/fields.ts';
-import type { StepResult, TransactionStep } from './transactionSteps.ts';
+import type { TransactionStep } from './transactionSteps.ts';
 import type {
   ClusterConfig,
   CompactionProgress,
@@ -448,52 +446,3 @@ export type CommandType = Command['type'];
 
 /** The command of one type. */
 export type CommandOf<T extends CommandType> = Extract<Command, { readonly type: T }>;
-
-/** The result of a command. `value` depends on the command and is described in its handler. */
-export type ApplyResult =
-  | { readonly ok: true; readonly value: ApplyValue }
-  | { readonly ok: false; readonly code: ErrorCode; readonly message: string };
-
-export type ApplyValue =
-  | { readonly type: 'None' }
-  | { readonly type: 'Topic'; readonly name: string; readonly topicId: number }
-  | {
-      readonly type: 'Segment';
-      readonly segmentId: SegmentId;
-      readonly nextSegmentId: SegmentId;
-      /**
-       * The segment was already sealed at this end. Look up the successor, because it may not be
-       * the proposed one.
-       */
-      readonly isRepeat: boolean;
-    }
-  /**
-   * Each commit is decided on its own. `index`: of the command; `refused`: the commits that were.
-   */
-  | {
-      readonly type: 'Positions';
-      readonly index: LogIndex;
-      readonly refused: readonly RefusedCommit[];
-    }
-  | {
-      readonly type: 'Mirrors';
-      readonly index: LogIndex;
-      readonly rejected: readonly {
-        readonly change: number;
-        readonly code: ErrorCode;
-        readonly message: string;
-      }[];
-    }
-  | { readonly type: 'Steps'; readonly results: readonly StepResult[] }
-  | { readonly type: 'Staged'; readonly segmentId: SegmentId }
-  | { readonly type: 'Coordinator'; readonly epoch: LogIndex }
-  | { readonly type: 'ProducerIds'; readonly first: number; readonly count: number }
-  | { readonly type: 'Node'; readonly nodeId: NodeId };
-
-/** A commit of a CommitPositions that was refused, by its place in the command. */
-export interface RefusedCommit {
-  readonly index: number;
-  /** The first of its positions that cannot be committed. */
-  readonly position: number;
-  readonly code: ErrorCode;
-}

@@ -13,7 +13,8 @@ import { applyCommand } from './apply.ts';
 import type { MetadataChange } from './change.ts';
 import { decodeCommand } from './codec/commandCodec.ts';
 import { decodeInSlices, snapshotSlices } from './codec/snapshotCodec.ts';
-import type { ApplyResult, Command } from './commands.ts';
+import type { ApplyResult } from './applyResult.ts';
+import type { Command } from './commands.ts';
 import { MutableMetadata } from './mutableMetadata.ts';
 import type { IndexedMetadata } from './mutableMetadata.ts';
 

@@ -2,7 +2,7 @@
  * The two outcomes of a command. A refusal is a value, the same on every node; it changes nothing.
  */
 import type { ErrorCode } from '../../base/errors.ts';
-import type { ApplyResult, ApplyValue } from './commands.ts';
+import type { ApplyResult, ApplyValue } from './applyResult.ts';
 
 /** A refused command. */
 export type Refusal = Extract<ApplyResult, { readonly ok: false }>;

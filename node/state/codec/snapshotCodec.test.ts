@@ -10,7 +10,7 @@ import { fuzz } from '../../../protocol/testing/fuzz.ts';
 import { applyCommand } from '../apply.ts';
 import { ruleKey } from '../accessRules.ts';
 import { MutableMetadata } from '../mutableMetadata.ts';
-import { CommandSource } from '../testing/commandGenerator.ts';
+import { CommandSource } from '../testing/commandSource.ts';
 import { CONFIG, DIGEST, TestCluster, close, createTopic, plan } from '../testing/fixture.ts';
 import { decodeInSlices, decodeSnapshot, encodeSnapshot, snapshotSlices } from './snapshotCodec.ts';
 import { SLICE_BYTES } from './snapshotSections.ts';

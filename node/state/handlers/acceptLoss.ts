@@ -6,7 +6,8 @@
  * upload, the partition falls back on the store's version instead.
  */
 import { isRemoteDeleted } from '../../../base/configs/tieringConfigs.ts';
-import type { ApplyResult, CommandOf } from '../commands.ts';
+import type { ApplyResult } from '../applyResult.ts';
+import type { CommandOf } from '../commands.ts';
 import { remainingPlaces } from '../loss.ts';
 import type { MutableMetadata } from '../mutableMetadata.ts';
 import { isEmpty, nextBaseOffset, segmentAt, settingsOf } from '../queries.ts';

@@ -1,6 +1,7 @@
 /** AddPartitions: more partitions for a topic, each with its first segment open. */
 import { offset } from '../../../base/units.ts';
-import type { ApplyResult, CommandOf } from '../commands.ts';
+import type { ApplyResult } from '../applyResult.ts';
+import type { CommandOf } from '../commands.ts';
 import { maxTopicPartitionsAt } from '../limits.ts';
 import type { MutableMetadata, MutablePartition } from '../mutableMetadata.ts';
 import { done, refuse } from '../result.ts';

@@ -2,7 +2,8 @@
 import { assertDefined } from '../../../base/assert.ts';
 import { supports } from '../../../base/cluster/features.ts';
 import type { SegmentId } from '../../../base/units.ts';
-import type { ApplyResult, CommandOf } from '../commands.ts';
+import type { ApplyResult } from '../applyResult.ts';
+import type { CommandOf } from '../commands.ts';
 import type { MutableMetadata } from '../mutableMetadata.ts';
 import { done, refuse } from '../result.ts';
 import { trimRemote } from '../tiering/garbage.ts';

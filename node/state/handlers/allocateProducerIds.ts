@@ -1,6 +1,7 @@
 /** AllocateProducerIds: a block of producer ids, never given twice. */
 import { isCount } from '../../../base/units.ts';
-import type { ApplyResult, CommandOf } from '../commands.ts';
+import type { ApplyResult } from '../applyResult.ts';
+import type { CommandOf } from '../commands.ts';
 import { MAX_PRODUCER_IDS_PER_BLOCK } from '../limits.ts';
 import type { MutableMetadata } from '../mutableMetadata.ts';
 import { accept, refuse } from '../result.ts';

@@ -3,7 +3,8 @@ import { isBasicRule, hasPlainName, ruleProblem } from '../../../base/access/acc
 import type { AccessRule } from '../../../base/access/access.ts';
 import { needsLevelOf, supports } from '../../../base/cluster/features.ts';
 import { ruleKey } from '../accessRules.ts';
-import type { ApplyResult, CommandOf } from '../commands.ts';
+import type { ApplyResult } from '../applyResult.ts';
+import type { CommandOf } from '../commands.ts';
 import { MAX_RULES, MAX_RULES_PER_COMMAND } from '../limits.ts';
 import type { MutableMetadata } from '../mutableMetadata.ts';
 import { done, refuse } from '../result.ts';

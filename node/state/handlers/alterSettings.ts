@@ -11,7 +11,8 @@ import {
   hasConfigs,
 } from '../../../base/configs/topicSettings.ts';
 import type { TopicSettingChanges } from '../../../base/configs/topicSettings.ts';
-import type { ApplyResult, CommandOf } from '../commands.ts';
+import type { ApplyResult } from '../applyResult.ts';
+import type { CommandOf } from '../commands.ts';
 import type { MutableMetadata } from '../mutableMetadata.ts';
 import { done, refuse } from '../result.ts';
 import type { Refusal } from '../result.ts';

@@ -4,7 +4,8 @@ import { entityProblem, quotaKey, showEntity } from '../../../base/access/quotaE
 import type { QuotaEntity } from '../../../base/access/quotaEntities.ts';
 import { USER_LIMITS } from '../../../base/access/userLimits.ts';
 import type { UserLimitChanges } from '../../../base/access/userLimits.ts';
-import type { ApplyResult, CommandOf } from '../commands.ts';
+import type { ApplyResult } from '../applyResult.ts';
+import type { CommandOf } from '../commands.ts';
 import { MAX_USERS } from '../limits.ts';
 import type { MutableMetadata } from '../mutableMetadata.ts';
 import { done, refuse } from '../result.ts';

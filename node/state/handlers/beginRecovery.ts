@@ -1,6 +1,7 @@
 /** BeginRecovery: rule R1, OPEN | RECOVERING -> RECOVERING(e) with e strictly increasing. */
 import { isCount } from '../../../base/units.ts';
-import type { ApplyResult, CommandOf } from '../commands.ts';
+import type { ApplyResult } from '../applyResult.ts';
+import type { CommandOf } from '../commands.ts';
 import type { MutableMetadata } from '../mutableMetadata.ts';
 import { done, refuse } from '../result.ts';
 

@@ -1,5 +1,6 @@
 /** Bootstrap: gives the cluster its id and settings, once. */
-import type { ApplyResult, CommandOf } from '../commands.ts';
+import type { ApplyResult } from '../applyResult.ts';
+import type { CommandOf } from '../commands.ts';
 import type { MutableMetadata } from '../mutableMetadata.ts';
 import { done, refuse } from '../result.ts';
 import { checkConfig } from './clusterConfig.ts';

@@ -2,7 +2,8 @@
 import { beforeEach, expect, test } from '@jest/globals';
 import { logIndex, nodeId, offset } from '../../../base/units.ts';
 import type { LogIndex } from '../../../base/units.ts';
-import type { ApplyResult, CoordinatorCommit } from '../commands.ts';
+import type { ApplyResult } from '../applyResult.ts';
+import type { CoordinatorCommit } from '../commands.ts';
 import { TestCluster, createTopic, place, plan } from '../testing/fixture.ts';
 
 let cluster: TestCluster;

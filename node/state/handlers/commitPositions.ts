@@ -9,13 +9,12 @@
 import { supports } from '../../../base/cluster/features.ts';
 import type { ErrorCode } from '../../../base/errors.ts';
 import type { LogIndex } from '../../../base/units.ts';
+import type { ApplyResult, RefusedCommit } from '../applyResult.ts';
 import type {
-  ApplyResult,
   CommandOf,
   CommittedOffset,
   CommittedPosition,
   PositionsCommit,
-  RefusedCommit,
 } from '../commands.ts';
 import { isFullFor } from '../groupQueries.ts';
 import {

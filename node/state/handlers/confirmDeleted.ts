@@ -1,5 +1,6 @@
 /** ConfirmDeleted: a disk has deleted its copies of segments. */
-import type { ApplyResult, CommandOf } from '../commands.ts';
+import type { ApplyResult } from '../applyResult.ts';
+import type { CommandOf } from '../commands.ts';
 import { MAX_SEGMENTS_PER_CONFIRMATION } from '../limits.ts';
 import type { MutableMetadata } from '../mutableMetadata.ts';
 import { done, refuse } from '../result.ts';

@@ -1,7 +1,8 @@
 /** CreateTopic: a topic with its partitions, each with its first segment open. */
 import type { TopicSettings } from '../../../base/configs/topicSettings.ts';
 import { offset } from '../../../base/units.ts';
-import type { ApplyResult, CommandOf, OpenPlan } from '../commands.ts';
+import type { ApplyResult } from '../applyResult.ts';
+import type { CommandOf, OpenPlan } from '../commands.ts';
 import { maxTopicPartitionsAt, maxPartitionsAt, maxSegmentsAt, MAX_TOPICS } from '../limits.ts';
 import type { IndexedMetadata, MutableMetadata, MutableTopic } from '../mutableMetadata.ts';
 import { accept, refuse } from '../result.ts';

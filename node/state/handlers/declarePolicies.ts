@@ -1,5 +1,6 @@
 /** DeclarePolicies: a node's values of the settings that decide what the cluster keeps (C9). */
-import type { ApplyResult, CommandOf } from '../commands.ts';
+import type { ApplyResult } from '../applyResult.ts';
+import type { CommandOf } from '../commands.ts';
 import type { MutableMetadata } from '../mutableMetadata.ts';
 import { done, refuse } from '../result.ts';
 

@@ -1,7 +1,8 @@
 /** DeleteGroup: deletes a group and its positions, unless it has committed since the decision. */
 import { supports } from '../../../base/cluster/features.ts';
 import { quoted } from '../../../base/text/quoting.ts';
-import type { ApplyResult, CommandOf } from '../commands.ts';
+import type { ApplyResult } from '../applyResult.ts';
+import type { CommandOf } from '../commands.ts';
 import { groupRecordOf } from '../groupQueries.ts';
 import type { MutableMetadata } from '../mutableMetadata.ts';
 import { done, refuse } from '../result.ts';

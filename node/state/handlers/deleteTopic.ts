@@ -3,7 +3,8 @@
  * groups in it.
  */
 import { assertDefined } from '../../../base/assert.ts';
-import type { ApplyResult, CommandOf } from '../commands.ts';
+import type { ApplyResult } from '../applyResult.ts';
+import type { CommandOf } from '../commands.ts';
 import type { MutableMetadata } from '../mutableMetadata.ts';
 import { stagedSegments } from '../queries.ts';
 import { accept, refuse } from '../result.ts';

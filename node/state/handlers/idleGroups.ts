@@ -2,7 +2,8 @@
  * MarkIdleGroups and ExpireGroups. Commits carry no time, so the metadata leader stamps the groups
  * that it finds idle, and any activity removes the stamp.
  */
-import type { ApplyResult, CommandOf } from '../commands.ts';
+import type { ApplyResult } from '../applyResult.ts';
+import type { CommandOf } from '../commands.ts';
 import { groupRecordOf, groupsWithState, isIdleSince } from '../groupQueries.ts';
 import type { MutableMetadata } from '../mutableMetadata.ts';
 import { done } from '../result.ts';

@@ -3,7 +3,8 @@
  * register again.
  */
 import { assertDefined } from '../../../base/assert.ts';
-import type { ApplyResult, CommandOf } from '../commands.ts';
+import type { ApplyResult } from '../applyResult.ts';
+import type { CommandOf } from '../commands.ts';
 import type { MutableMetadata } from '../mutableMetadata.ts';
 import { done, refuse } from '../result.ts';
 import type { DiskRecord, SegmentRecord } from '../types.ts';

@@ -1,6 +1,7 @@
 /** NameCoordinator: which node knows the members of a group. The one before can commit no more. */
 import { quoted } from '../../../base/text/quoting.ts';
-import type { ApplyResult, CommandOf } from '../commands.ts';
+import type { ApplyResult } from '../applyResult.ts';
+import type { CommandOf } from '../commands.ts';
 import { maxGroupsAt } from '../limits.ts';
 import type { MutableMetadata } from '../mutableMetadata.ts';
 import { accept, refuse } from '../result.ts';

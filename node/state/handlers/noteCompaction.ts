@@ -1,5 +1,6 @@
 /** NoteCompaction: how far a partition is compacted. The cleaner decides what that is. */
-import type { ApplyResult, CommandOf } from '../commands.ts';
+import type { ApplyResult } from '../applyResult.ts';
+import type { CommandOf } from '../commands.ts';
 import { MAX_SETTLED_TIMES } from '../limits.ts';
 import type { MutableMetadata } from '../mutableMetadata.ts';
 import { segmentAt } from '../queries.ts';

@@ -5,7 +5,8 @@
  * such replicas, so segments below the log start go too (ADR 0203).
  */
 import { supports } from '../../../base/cluster/features.ts';
-import type { ApplyResult, CommandOf } from '../commands.ts';
+import type { ApplyResult } from '../applyResult.ts';
+import type { CommandOf } from '../commands.ts';
 import type { MutableMetadata } from '../mutableMetadata.ts';
 import { positionOf } from '../queries.ts';
 import { done } from '../result.ts';

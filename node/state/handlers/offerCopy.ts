@@ -7,7 +7,8 @@
  * was planned again. Replica sets come back to what they were, so a comparison with them does not
  * find that. The index does: an offer is void when any copy was dropped since its place looked.
  */
-import type { ApplyResult, CommandOf } from '../commands.ts';
+import type { ApplyResult } from '../applyResult.ts';
+import type { CommandOf } from '../commands.ts';
 import { MAX_EXTRA_PLACES } from '../limits.ts';
 import type { MutableMetadata } from '../mutableMetadata.ts';
 import { done, refuse } from '../result.ts';

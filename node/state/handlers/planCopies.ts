@@ -2,7 +2,8 @@
  * PlanCopies and DropCopies: which places outside the ensemble may hold bytes of a segment (R5, S2,
  * S3).
  */
-import type { ApplyResult, CommandOf } from '../commands.ts';
+import type { ApplyResult } from '../applyResult.ts';
+import type { CommandOf } from '../commands.ts';
 import { MAX_EXTRA_PLACES } from '../limits.ts';
 import type { MutableMetadata } from '../mutableMetadata.ts';
 import { done, refuse } from '../result.ts';

@@ -1,5 +1,6 @@
 /** PlanMove: rule S6, a replica of a sealed segment is to move to another disk. */
-import type { ApplyResult, CommandOf } from '../commands.ts';
+import type { ApplyResult } from '../applyResult.ts';
+import type { CommandOf } from '../commands.ts';
 import type { MutableMetadata } from '../mutableMetadata.ts';
 import { refuse } from '../result.ts';
 import type { Refusal } from '../result.ts';

@@ -1,6 +1,7 @@
 /** RaiseFeatureLevel: from now on the commands and formats of a higher level are used. */
 import { FEATURE_LEVEL_MAX } from '../../../base/cluster/features.ts';
-import type { ApplyResult, CommandOf, DiskBoot } from '../commands.ts';
+import type { ApplyResult } from '../applyResult.ts';
+import type { CommandOf, DiskBoot } from '../commands.ts';
 import type { MutableMetadata } from '../mutableMetadata.ts';
 import { done, refuse } from '../result.ts';
 

@@ -11,7 +11,8 @@
 import { KEEP_DISK, REPLACE_DISK } from '../../../base/cluster/diskAdvice.ts';
 import { isCount } from '../../../base/units.ts';
 import type { NodeId } from '../../../base/units.ts';
-import type { ApplyResult, CommandOf } from '../commands.ts';
+import type { ApplyResult } from '../applyResult.ts';
+import type { CommandOf } from '../commands.ts';
 import { MAX_DISKS, MAX_NODES, MAX_SESSION_TIMEOUT_MS } from '../limits.ts';
 import type { MutableMetadata } from '../mutableMetadata.ts';
 import { accept, refuse } from '../result.ts';

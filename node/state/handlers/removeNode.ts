@@ -1,6 +1,7 @@
 /** RemoveNode: the end of a decommissioning, or of a node whose disk is lost. */
 import { supports } from '../../../base/cluster/features.ts';
-import type { ApplyResult, CommandOf } from '../commands.ts';
+import type { ApplyResult } from '../applyResult.ts';
+import type { CommandOf } from '../commands.ts';
 import type { MutableMetadata } from '../mutableMetadata.ts';
 import { done, refuse } from '../result.ts';
 import { loseDisk } from './markDiskLost.ts';

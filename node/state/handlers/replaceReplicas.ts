@@ -4,7 +4,8 @@
  * and confirm it. A place that is still deleting cannot become a replica again, because its
  * deletion would remove a copy that counts.
  */
-import type { ApplyResult, CommandOf } from '../commands.ts';
+import type { ApplyResult } from '../applyResult.ts';
+import type { CommandOf } from '../commands.ts';
 import { MAX_EXTRA_PLACES } from '../limits.ts';
 import type { MutableMetadata } from '../mutableMetadata.ts';
 import { done, refuse } from '../result.ts';

@@ -7,7 +7,8 @@ import { assertDefined } from '../../../base/assert.ts';
 import { offsetAfterGap } from '../../../base/cluster/offsetGap.ts';
 import { logIndex, offset } from '../../../base/units.ts';
 import type { Offset } from '../../../base/units.ts';
-import type { ApplyResult, CommandOf } from '../commands.ts';
+import type { ApplyResult } from '../applyResult.ts';
+import type { CommandOf } from '../commands.ts';
 import { MAX_EXTRA_PLACES, MAX_SALVAGED_PARTITIONS } from '../limits.ts';
 import type { MutableMetadata, MutableTopic } from '../mutableMetadata.ts';
 import {

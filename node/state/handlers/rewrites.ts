@@ -5,7 +5,8 @@
 import { assertDefined } from '../../../base/assert.ts';
 import { isCompacted } from '../../../base/configs/cleanupPolicy.ts';
 import { logIndex } from '../../../base/units.ts';
-import type { ApplyResult, CommandOf } from '../commands.ts';
+import type { ApplyResult } from '../applyResult.ts';
+import type { CommandOf } from '../commands.ts';
 import { MAX_REWRITE_INPUTS } from '../limits.ts';
 import type { MutableMetadata } from '../mutableMetadata.ts';
 import { positionOf, segmentAt, settingsOf, stagedSegments } from '../queries.ts';

@@ -10,7 +10,8 @@
  */
 import { assert, assertDefined } from '../../../base/assert.ts';
 import { isCount } from '../../../base/units.ts';
-import type { ApplyResult, CommandOf } from '../commands.ts';
+import type { ApplyResult } from '../applyResult.ts';
+import type { CommandOf } from '../commands.ts';
 import { maxSegmentsAt, MAX_SEGMENTS_PER_PARTITION } from '../limits.ts';
 import type { MutableMetadata, MutableTopic } from '../mutableMetadata.ts';
 import { nextBaseOffset, successorOf } from '../queries.ts';

@@ -1,6 +1,7 @@
 /** SetConfig: replaces the settings of the cluster. */
 import { supports } from '../../../base/cluster/features.ts';
-import type { ApplyResult, CommandOf } from '../commands.ts';
+import type { ApplyResult } from '../applyResult.ts';
+import type { CommandOf } from '../commands.ts';
 import type { MutableMetadata } from '../mutableMetadata.ts';
 import { done } from '../result.ts';
 import { AUTO_VOTERS, AUTO_VOTERS_MAX } from '../voterCount.ts';

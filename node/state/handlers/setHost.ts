@@ -1,5 +1,6 @@
 /** SetHost: the machine on which a node runs, as a failure domain. */
-import type { ApplyResult, CommandOf } from '../commands.ts';
+import type { ApplyResult } from '../applyResult.ts';
+import type { CommandOf } from '../commands.ts';
 import type { MutableMetadata } from '../mutableMetadata.ts';
 import { done, refuse } from '../result.ts';
 import { isLabel } from './names.ts';

@@ -1,5 +1,6 @@
 /** SetLeaving: begins or cancels a node's decommission; the other nodes take over what it has. */
-import type { ApplyResult, CommandOf } from '../commands.ts';
+import type { ApplyResult } from '../applyResult.ts';
+import type { CommandOf } from '../commands.ts';
 import type { MutableMetadata } from '../mutableMetadata.ts';
 import { mostReplicatedTopic, registeredPlaces } from '../queries.ts';
 import { done, refuse } from '../result.ts';

@@ -1,6 +1,7 @@
 /** SetListenerAddresses: where clients of further listeners find a node. */
 import { listenerAddressesProblem } from '../../../base/net/listeners.ts';
-import type { ApplyResult, CommandOf } from '../commands.ts';
+import type { ApplyResult } from '../applyResult.ts';
+import type { CommandOf } from '../commands.ts';
 import type { MutableMetadata } from '../mutableMetadata.ts';
 import { done, refuse } from '../result.ts';
 

@@ -2,7 +2,8 @@
  * SetReplication: another replication factor for a topic. Unsealed segments keep their ensemble and
  * quorum, and are rolled. Sealed ones gain or lose replicas afterwards (S7).
  */
-import type { ApplyResult, CommandOf } from '../commands.ts';
+import type { ApplyResult } from '../applyResult.ts';
+import type { CommandOf } from '../commands.ts';
 import type { IndexedMetadata, MutableMetadata } from '../mutableMetadata.ts';
 import { defaultReplication, segmentAt, stagedSegments } from '../queries.ts';
 import { DEFAULT_FACTOR, FACTOR_MAX, replicationFor } from '../replicationFactor.ts';

@@ -1,5 +1,6 @@
 /** SetZone: the zone of a node that does not know its own. It lasts through restarts. */
-import type { ApplyResult, CommandOf } from '../commands.ts';
+import type { ApplyResult } from '../applyResult.ts';
+import type { CommandOf } from '../commands.ts';
 import type { MutableMetadata } from '../mutableMetadata.ts';
 import { done, refuse } from '../result.ts';
 import { isLabel } from './names.ts';

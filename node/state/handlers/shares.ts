@@ -1,6 +1,7 @@
 /** The commands of share groups, and AlterGroupConfigs. */
 import { quoted } from '../../../base/text/quoting.ts';
-import type { ApplyResult, CommandOf } from '../commands.ts';
+import type { ApplyResult } from '../applyResult.ts';
+import type { CommandOf } from '../commands.ts';
 import { groupRecordOf, hasGroup } from '../groupQueries.ts';
 import { MAX_FAILED_PER_SHARE, maxFailedRecordsAt, maxGroupsAt } from '../limits.ts';
 import type { MutableMetadata } from '../mutableMetadata.ts';

@@ -1,6 +1,7 @@
 /** StoreMembers: what the next coordinator needs to continue a group without a rebalance. */
 import { quoted } from '../../../base/text/quoting.ts';
-import type { ApplyResult, CommandOf } from '../commands.ts';
+import type { ApplyResult } from '../applyResult.ts';
+import type { CommandOf } from '../commands.ts';
 import { groupRecordOf } from '../groupQueries.ts';
 import { MAX_MEMBERS_BYTES } from '../limits.ts';
 import type { MutableMetadata } from '../mutableMetadata.ts';

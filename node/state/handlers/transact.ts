@@ -4,7 +4,8 @@
  */
 import { assertNever } from '../../../base/assert.ts';
 import { transactionalIdProblem } from '../../../base/cluster/producerIds.ts';
-import type { ApplyResult, CommandOf } from '../commands.ts';
+import type { ApplyResult } from '../applyResult.ts';
+import type { CommandOf } from '../commands.ts';
 import { maxTransactionalIdsAt, maxTransactionTimeoutAt } from '../limits.ts';
 import type { MutableMetadata } from '../mutableMetadata.ts';
 import { accept, refuse } from '../result.ts';

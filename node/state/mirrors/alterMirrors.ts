@@ -14,7 +14,8 @@ import {
 } from '../../../base/cluster/mirrors.ts';
 import type { ChangeOf, MirrorChange, TopicMirror } from '../../../base/cluster/mirrors.ts';
 import { DEFAULT_OFFSET_GAP, OFFSET_GAP } from '../../../base/cluster/offsetGap.ts';
-import type { ApplyResult, CommandOf } from '../commands.ts';
+import type { ApplyResult } from '../applyResult.ts';
+import type { CommandOf } from '../commands.ts';
 import { createConfiguredTopic } from '../handlers/createTopic.ts';
 import { findTopic } from '../handlers/findTopic.ts';
 import type { MutableMetadata, MutableTopic } from '../mutableMetadata.ts';

@@ -1,11 +1,6 @@
-/**
- * Random commands as many proposers would send them: each is made from the state as it is now,
- * waits for a random time in which others overtake it, and may come twice. So expectations are
- * often stale, closes race with recoveries, and nodes restart between a plan and its arrival.
- */
+/** Generates random commands from the current state. */
 import { ANY } from '../../../base/access/access.ts';
 import type { AccessRule } from '../../../base/access/access.ts';
-import { assertDefined } from '../../../base/assert.ts';
 import { between, chance, pick, randomHex } from '../../../base/system/random.ts';
 import type { Random } from '../../../base/system/random.ts';
 import type { LogIndex } from '../../../base/units.ts';
@@ -24,16 +19,14 @@ const NODES = 6;
 const TOPICS = ['a', 'b', 'c'];
 const GROUPS = ['g', 'h'];
 const USERS = ['alice', 'bob'];
-const WAITING = 12;
 /** Few ends and digests, so that equal seals come up by chance, too. */
 const DIGESTS = ['1'.repeat(16), '2'.repeat(16)];
 
-type Make = (source: CommandSource) => Command | null;
+type Make = (generator: CommandGenerator) => Command | null;
 
-export class CommandSource {
+export class CommandGenerator {
   readonly random: Random;
   readonly state: IndexedMetadata;
-  readonly #waiting: Command[] = [];
 
   /** @param state - Read at each call: the newest state, which the next command is made from. */
   constructor(random: Random, state: IndexedMetadata) {
@@ -41,16 +34,7 @@ export class CommandSource {
     this.state = state;
   }
 
-  /** The next command to arrive. */
-  next(): Command {
-    while (this.#waiting.length < WAITING) this.#waiting.push(this.#make());
-    const at = chance(this.random, 0.4) ? WAITING - 1 : between(this.random, 0, WAITING - 1);
-    const command = assertDefined(this.#waiting[at], 'A command must wait');
-    if (!chance(this.random, 0.1)) this.#waiting.splice(at, 1);
-    return command;
-  }
-
-  #make(): Command {
+  generate(): Command {
     for (;;) {
       const command = pick(this.random, WEIGHTED)(this);
       if (command !== null) return command;
@@ -115,8 +99,8 @@ const makeRegistration: Make = ({ random, state }) => {
   };
 };
 
-const makeTopic: Make = (source) => {
-  const replication = pick(source.random, [
+const makeTopic: Make = (generator) => {
+  const replication = pick(generator.random, [
     { replicas: 1, ackQuorum: 1 },
     { replicas: 3, ackQuorum: 2 },
     { replicas: 3, ackQuorum: 2 },
@@ -124,29 +108,39 @@ const makeTopic: Make = (source) => {
     { replicas: 3, ackQuorum: 1 },
   ]);
   const plans: OpenPlan[] = [];
-  for (let i = between(source.random, 1, 3); i > 0; i -= 1) {
-    const plan = source.plan();
+  for (let i = between(generator.random, 1, 3); i > 0; i -= 1) {
+    const plan = generator.plan();
     if (plan !== null)
       plans.push({ ...plan, ensemble: plan.ensemble.slice(0, replication.replicas) });
   }
-  return { type: 'CreateTopic', name: pick(source.random, TOPICS), replication, plans, nowMs: 1 };
+  return {
+    type: 'CreateTopic',
+    name: pick(generator.random, TOPICS),
+    replication,
+    plans,
+    nowMs: 1,
+  };
 };
 
-const makeRecovery: Make = (source) => {
-  const segment = source.segment('OPEN', 'RECOVERING');
+const makeRecovery: Make = (generator) => {
+  const segment = generator.segment('OPEN', 'RECOVERING');
   if (segment === null) return null;
-  const epoch = Math.max(0, segment.epoch + pick(source.random, [-1, 0, 1, 1, 1, 2, 5]));
+  const epoch = Math.max(0, segment.epoch + pick(generator.random, [-1, 0, 1, 1, 1, 2, 5]));
   return { type: 'BeginRecovery', segmentId: segment.segmentId, epoch };
 };
 
-function sealOf(source: CommandSource, segment: SegmentRecord, isClose: boolean): Command | null {
-  const { random } = source;
-  const next = source.plan();
+function sealOf(
+  generator: CommandGenerator,
+  segment: SegmentRecord,
+  isClose: boolean,
+): Command | null {
+  const { random } = generator;
+  const next = generator.plan();
   if (next === null) return null;
   const end = offset(Math.max(0, segment.baseOffset + pick(random, [-1, 0, 0, 1, 2, 10])));
   const hole = { from: end, to: offset(end + between(random, 0, 5)) };
   const members = chance(random, 0.8) ? segment.ensemble.slice(0, between(random, 1, 3)) : [];
-  const recovered = chance(random, 0.3) ? segment.ensemble : [...members, ...source.places(2)];
+  const recovered = chance(random, 0.3) ? segment.ensemble : [...members, ...generator.places(2)];
   return {
     type: 'SealAndOpen',
     segmentId: segment.segmentId,
@@ -162,30 +156,30 @@ function sealOf(source: CommandSource, segment: SegmentRecord, isClose: boolean)
   };
 }
 
-const makeClose: Make = (source) => {
-  const segment = source.segment('OPEN');
-  return segment === null ? null : sealOf(source, segment, true);
+const makeClose: Make = (generator) => {
+  const segment = generator.segment('OPEN');
+  return segment === null ? null : sealOf(generator, segment, true);
 };
 
-const makeRecoveredSeal: Make = (source) => {
-  const segment = source.segment('RECOVERING');
-  return segment === null ? null : sealOf(source, segment, false);
+const makeRecoveredSeal: Make = (generator) => {
+  const segment = generator.segment('RECOVERING');
+  return segment === null ? null : sealOf(generator, segment, false);
 };
 
-const makeReplacement: Make = (source) => {
-  const segment = source.segment('SEALED');
+const makeReplacement: Make = (generator) => {
+  const segment = generator.segment('SEALED');
   if (segment === null) return null;
-  const kept = segment.ensemble.filter(() => chance(source.random, 0.7));
-  const replicas = [...kept, ...source.places(between(source.random, 0, 2))];
+  const kept = segment.ensemble.filter(() => chance(generator.random, 0.7));
+  const replicas = [...kept, ...generator.places(between(generator.random, 0, 2))];
   const { segmentId: id, ensemble: expected } = segment;
   return { type: 'ReplaceReplicas', segmentId: id, expected, replicas };
 };
 
 function copiesOf(type: 'PlanCopies' | 'DropCopies'): Make {
-  return (source) => {
-    const segment = source.segment('SEALED', 'RECOVERING');
+  return (generator) => {
+    const segment = generator.segment('SEALED', 'RECOVERING');
     if (segment === null) return null;
-    const places = type === 'PlanCopies' ? source.places(2) : segment.partialPlaces;
+    const places = type === 'PlanCopies' ? generator.places(2) : segment.partialPlaces;
     return { type, segmentId: segment.segmentId, places };
   };
 }
@@ -215,14 +209,14 @@ const makeConfirmation: Make = ({ random, state }) => {
 };
 
 /** What a proposer knew: now, or some time ago. */
-function earlierIndex({ random, state }: Pick<CommandSource, 'random' | 'state'>): LogIndex {
+function earlierIndex({ random, state }: Pick<CommandGenerator, 'random' | 'state'>): LogIndex {
   return logIndex(Math.max(0, state.lastApplied - between(random, 0, 20)));
 }
 
-const makeDeleteGroup: Make = (source) => ({
+const makeDeleteGroup: Make = (generator) => ({
   type: 'DeleteGroup',
-  group: pick(source.random, GROUPS),
-  unchangedSince: earlierIndex(source),
+  group: pick(generator.random, GROUPS),
+  unchangedSince: earlierIndex(generator),
 });
 
 const makeDeleteTopic: Make = ({ random, state }) => {
@@ -231,7 +225,7 @@ const makeDeleteTopic: Make = ({ random, state }) => {
   return { type: 'DeleteTopic', name, topicId: chance(random, 0.9) ? topicId : 1 };
 };
 
-const makeCommit = ({ random, state }: CommandSource): PositionsCommit => {
+const makeCommit = ({ random, state }: CommandGenerator): PositionsCommit => {
   const group = pick(random, GROUPS);
   const positions = Array.from({ length: between(random, 1, 3) }, () => {
     const topic = pick(random, TOPICS);
@@ -242,11 +236,11 @@ const makeCommit = ({ random, state }: CommandSource): PositionsCommit => {
   return { group, positions, unchangedSince: earlierIndex({ random, state }) };
 };
 
-const makePositions: Make = (source) => {
-  const count = between(source.random, 1, 3);
+const makePositions: Make = (generator) => {
+  const count = between(generator.random, 1, 3);
   return {
     type: 'CommitPositions',
-    commits: Array.from({ length: count }, () => makeCommit(source)),
+    commits: Array.from({ length: count }, () => makeCommit(generator)),
   };
 };
 
@@ -263,29 +257,29 @@ const makeCoordinator: Make = ({ random, state }) => {
 };
 
 /** Of the coordinators that there were when the command was made: it may be applied late. */
-const makeMemberPositions = (source: CommandSource): CommandOf<'CommitAsCoordinator'> => ({
+const makeMemberPositions = (generator: CommandGenerator): CommandOf<'CommitAsCoordinator'> => ({
   type: 'CommitAsCoordinator',
-  commits: Array.from({ length: between(source.random, 1, 3) }, () => {
-    const { group, positions, unchangedSince = logIndex(0) } = makeCommit(source);
-    const { epoch = logIndex(between(source.random, 0, 1)) } =
-      source.state.coordinators.get(group) ?? {};
+  commits: Array.from({ length: between(generator.random, 1, 3) }, () => {
+    const { group, positions, unchangedSince = logIndex(0) } = makeCommit(generator);
+    const { epoch = logIndex(between(generator.random, 0, 1)) } =
+      generator.state.coordinators.get(group) ?? {};
     const saved = positions.map((each) => ({
       ...each,
-      offset: chance(source.random, 0.9) ? each.offset : null,
-      text: pick(source.random, ['', 'saved']),
+      offset: chance(generator.random, 0.9) ? each.offset : null,
+      text: pick(generator.random, ['', 'saved']),
     }));
     return { group, positions: saved, epoch, unchangedSince };
   }),
 });
 
-const makeOffsets: Make = (source) => ({
+const makeOffsets: Make = (generator) => ({
   type: 'CommitOffsets',
-  commits: makeMemberPositions(source).commits.map((commit) => ({
+  commits: makeMemberPositions(generator).commits.map((commit) => ({
     ...commit,
     positions: commit.positions.map((each) => ({
       ...each,
-      offset: chance(source.random, 0.8) ? each.offset : -2,
-      leaderEpoch: pick(source.random, [-1, 7]),
+      offset: chance(generator.random, 0.8) ? each.offset : -2,
+      leaderEpoch: pick(generator.random, [-1, 7]),
     })),
   })),
 });
@@ -325,37 +319,41 @@ const makeRaise: Make = ({ random, state }) => ({
   boots: [...state.disks.values()].map(({ diskId, bootEpoch }) => ({ diskId, bootEpoch })),
 });
 
-const makeConfiguredTopic: Make = (source) => {
-  const topic = makeTopic(source);
+const makeConfiguredTopic: Make = (generator) => {
+  const topic = makeTopic(generator);
   if (topic?.type !== 'CreateTopic') return null;
-  const settings = chance(source.random, 0.9) ? { retentionMs: 5000 } : { retentionMs: 0 };
+  const settings = chance(generator.random, 0.9) ? { retentionMs: 5000 } : { retentionMs: 0 };
   return { ...topic, type: 'CreateConfiguredTopic', settings };
 };
 
-function topicOf({ random, state }: CommandSource) {
+function topicOf({ random, state }: CommandGenerator) {
   const name = pick(random, TOPICS);
   const topic = state.topics.get(name);
   const topicId = chance(random, 0.95) ? (topic?.topicId ?? 0) : 1;
   return { identity: { name, topicId }, partitionCount: topic?.partitions.length ?? 0 };
 }
 
-const makeAlteration: Make = (source) => ({
+const makeAlteration: Make = (generator) => ({
   type: 'AlterSettings',
-  topic: chance(source.random, 0.8) ? topicOf(source).identity : null,
-  changes: pick(source.random, [{ retentionMs: null }, { segmentMs: 5000 }, { segmentBytes: 1 }]),
+  topic: chance(generator.random, 0.8) ? topicOf(generator).identity : null,
+  changes: pick(generator.random, [
+    { retentionMs: null },
+    { segmentMs: 5000 },
+    { segmentBytes: 1 },
+  ]),
 });
 
-const makePartitions: Make = (source) => {
-  const { identity: topic, partitionCount } = topicOf(source);
-  const plan = source.plan();
+const makePartitions: Make = (generator) => {
+  const { identity: topic, partitionCount } = topicOf(generator);
+  const plan = generator.plan();
   if (plan === null || partitionCount > 3) return null;
   return { type: 'AddPartitions', topic, partitionCount, plans: [plan], nowMs: 3 };
 };
 
-const makeSizes: Make = (source) => {
-  const segment = source.segment('SEALED');
+const makeSizes: Make = (generator) => {
+  const segment = generator.segment('SEALED');
   if (segment === null) return null;
-  const sizeBytes = between(source.random, 0, 99);
+  const sizeBytes = between(generator.random, 0, 99);
   return { type: 'NoteSizes', sizes: [{ segmentId: segment.segmentId, sizeBytes }] };
 };
 
@@ -366,33 +364,33 @@ const makeLeaving: Make = ({ random }) => ({
   nowMs: 4,
 });
 
-const makeMove: Make = (source) => {
-  const segment = source.segment('SEALED');
-  const [to] = source.places(1);
+const makeMove: Make = (generator) => {
+  const segment = generator.segment('SEALED');
+  const [to] = generator.places(1);
   if (segment === null || to === undefined) return null;
-  const from = pick(source.random, segment.ensemble);
+  const from = pick(generator.random, segment.ensemble);
   return { type: 'PlanMove', segmentId: segment.segmentId, from, to };
 };
 
-const makeOffer: Make = (source) => {
-  const { random } = source;
-  const segment = source.segment('SEALED');
-  const [unplanned] = source.places(1);
+const makeOffer: Make = (generator) => {
+  const { random } = generator;
+  const segment = generator.segment('SEALED');
+  const [unplanned] = generator.places(1);
   if (segment === null || unplanned === undefined) return null;
   const planned = segment.partialPlaces;
   const place = planned.length > 0 && chance(random, 0.95) ? pick(random, planned) : unplanned;
-  const seenAt = chance(random, 0.8) ? source.state.lastApplied : earlierIndex(source);
+  const seenAt = chance(random, 0.8) ? generator.state.lastApplied : earlierIndex(generator);
   return { type: 'OfferCopy', segmentId: segment.segmentId, place, seenAt };
 };
 
-const makeUser: Make = (source) => ({
+const makeUser: Make = (generator) => ({
   type: 'PutUser',
-  user: userRecord(pick(source.random, USERS), between(source.random, 1, 3)),
-  unchangedSince: earlierIndex(source),
+  user: userRecord(pick(generator.random, USERS), between(generator.random, 1, 3)),
+  unchangedSince: earlierIndex(generator),
 });
 
-const makeRules: Make = (source) => {
-  const { random, state } = source;
+const makeRules: Make = (generator) => {
+  const { random, state } = generator;
   const rule = (): AccessRule => ({
     principal: pick(random, [...USERS, ANY]),
     resource: pick(random, ['topic', 'group']),
@@ -403,7 +401,7 @@ const makeRules: Make = (source) => {
   });
   const known = [...state.rules].filter(() => chance(random, 0.3));
   const add = Array.from({ length: between(random, 0, 2) }, rule);
-  return { type: 'AlterRules', remove: known, add, unchangedSince: earlierIndex(source) };
+  return { type: 'AlterRules', remove: known, add, unchangedSince: earlierIndex(generator) };
 };
 
 type TestedApart =
@@ -440,7 +438,8 @@ const MAKERS: {
   BeginRecovery: [10, makeRecovery],
   SealAndOpen: [
     20,
-    (source) => (chance(source.random, 0.5) ? makeClose(source) : makeRecoveredSeal(source)),
+    (generator) =>
+      chance(generator.random, 0.5) ? makeClose(generator) : makeRecoveredSeal(generator),
   ],
   ReplaceReplicas: [8, makeReplacement],
   PlanCopies: [4, copiesOf('PlanCopies')],
@@ -474,10 +473,10 @@ const MAKERS: {
   PutUser: [2, makeUser],
   DeleteUser: [
     1,
-    (source) => ({
+    (generator) => ({
       type: 'DeleteUser',
-      name: pick(source.random, USERS),
-      unchangedSince: earlierIndex(source),
+      name: pick(generator.random, USERS),
+      unchangedSince: earlierIndex(generator),
     }),
   ],
   AlterRules: [3, makeRules],
@@ -499,19 +498,23 @@ const MAKERS: {
   StoreMembers: [2, makeMembers],
   MarkIdleGroups: [
     1,
-    (source) => ({ type: 'MarkIdleGroups', unchangedSince: earlierIndex(source), nowMs: 1 }),
+    (generator) => ({ type: 'MarkIdleGroups', unchangedSince: earlierIndex(generator), nowMs: 1 }),
   ],
   ExpireGroups: [
     1,
-    (source) => ({ type: 'ExpireGroups', groups: GROUPS, unchangedSince: earlierIndex(source) }),
+    (generator) => ({
+      type: 'ExpireGroups',
+      groups: GROUPS,
+      unchangedSince: earlierIndex(generator),
+    }),
   ],
   ...REWRITE_MAKERS,
   Transact: [4, makeSteps],
   ...SHARE_MAKERS,
   CreateTopicWithFactor: [
     8,
-    (source) => {
-      const topic = makeTopic(source);
+    (generator) => {
+      const topic = makeTopic(generator);
       return topic?.type === 'CreateTopic'
         ? { ...topic, type: 'CreateTopicWithFactor', settings: {}, requestedFactor: 0 }
         : null;
@@ -519,11 +522,11 @@ const MAKERS: {
   ],
   SetReplication: [
     1,
-    (source) => ({
+    (generator) => ({
       type: 'SetReplication',
-      topic: topicOf(source).identity,
-      factor: between(source.random, 0, 6),
-      isAutomatic: chance(source.random, 0.2),
+      topic: topicOf(generator).identity,
+      factor: between(generator.random, 0, 6),
+      isAutomatic: chance(generator.random, 0.2),
     }),
   ],
   SetZone: [

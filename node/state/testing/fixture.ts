@@ -3,7 +3,8 @@ import type { ScramVerifier, UserRecord } from '../../../base/access/access.ts';
 import { assertDefined } from '../../../base/assert.ts';
 import { logIndex, nodeId, offset, segmentId } from '../../../base/units.ts';
 import { applyCommand } from '../apply.ts';
-import type { ApplyResult, Command, CommandOf, OpenPlan } from '../commands.ts';
+import type { ApplyResult } from '../applyResult.ts';
+import type { Command, CommandOf, OpenPlan } from '../commands.ts';
 import { MutableMetadata } from '../mutableMetadata.ts';
 import type { ClusterConfig, NodeRecord, ReplicaPlace, SegmentRecord } from '../types.ts';
 

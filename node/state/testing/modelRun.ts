@@ -7,7 +7,7 @@ import { encodeCommand } from '../codec/commandCodec.ts';
 import { decodeSnapshot } from '../codec/snapshotCodec.ts';
 import { checkInvariants } from '../invariants.ts';
 import { MetadataStateMachine } from '../metadataStateMachine.ts';
-import { CommandSource } from './commandGenerator.ts';
+import { CommandSource } from './commandSource.ts';
 import { CONFIG } from './fixture.ts';
 import { Oracle } from './oracle.ts';
 

@@ -4,7 +4,8 @@
  */
 import { assert, assertDefined } from '../../../base/assert.ts';
 import type { SegmentId } from '../../../base/units.ts';
-import type { ApplyResult, Command, CommandOf, OpenPlan } from '../commands.ts';
+import type { ApplyResult } from '../applyResult.ts';
+import type { Command, CommandOf, OpenPlan } from '../commands.ts';
 import type { IndexedMetadata } from '../mutableMetadata.ts';
 import type { DiskRecord, Metadata, SegmentRecord } from '../types.ts';
 import { AccessOracle } from './accessOracle.ts';

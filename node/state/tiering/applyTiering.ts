@@ -1,5 +1,6 @@
 /** Applies the commands of tiered storage. */
-import type { ApplyResult, Command } from '../commands.ts';
+import type { ApplyResult } from '../applyResult.ts';
+import type { Command } from '../commands.ts';
 import type { MutableMetadata } from '../mutableMetadata.ts';
 import { refuse } from '../result.ts';
 import {

@@ -1,6 +1,7 @@
 /** The commands that keep the list of backups, and what may be done with them. */
 import { supports } from '../../../base/cluster/features.ts';
-import type { ApplyResult, CommandOf } from '../commands.ts';
+import type { ApplyResult } from '../applyResult.ts';
+import type { CommandOf } from '../commands.ts';
 import type { MutableMetadata } from '../mutableMetadata.ts';
 import { firstPosition } from '../queries.ts';
 import { done, refuse } from '../result.ts';

@@ -1,7 +1,7 @@
 /** How topic configs depend on the object store. */
 import { isCompacted } from '../../../base/configs/cleanupPolicy.ts';
 import type { TopicSettingChanges, TopicSettings } from '../../../base/configs/topicSettings.ts';
-import type { ApplyResult } from '../commands.ts';
+import type { ApplyResult } from '../applyResult.ts';
 import type { MutableMetadata } from '../mutableMetadata.ts';
 import { settingsOf } from '../queries.ts';
 import { done, refuse } from '../result.ts';

@@ -1,6 +1,7 @@
 /** The commands that move the border between the disks and the store. */
 import { isRemoteDeleted } from '../../../base/configs/tieringConfigs.ts';
-import type { ApplyResult, CommandOf } from '../commands.ts';
+import type { ApplyResult } from '../applyResult.ts';
+import type { CommandOf } from '../commands.ts';
 import { gapStartFor } from '../gaps.ts';
 import { tombstone } from '../handlers/deletion.ts';
 import type { MutableMetadata, MutablePartition } from '../mutableMetadata.ts';

@@ -1,7 +1,8 @@
 /** Where the partitions of deleted topics ended, so that they can return without a gap (C12). */
 import { supports } from '../../../base/cluster/features.ts';
 import { isMirrored } from '../../../base/cluster/mirrors.ts';
-import type { ApplyResult, CommandOf } from '../commands.ts';
+import type { ApplyResult } from '../applyResult.ts';
+import type { CommandOf } from '../commands.ts';
 import type { MutableMetadata } from '../mutableMetadata.ts';
 import { done } from '../result.ts';
 import type { Metadata, TopicRecord } from '../types.ts';

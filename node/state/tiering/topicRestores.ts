@@ -5,7 +5,8 @@
 import { assertDefined } from '../../../base/assert.ts';
 import { checkOffsetGap } from '../../../base/cluster/offsetGap.ts';
 import type { Offset } from '../../../base/units.ts';
-import type { ApplyResult, Command, CommandOf, OpenPlan } from '../commands.ts';
+import type { ApplyResult } from '../applyResult.ts';
+import type { Command, CommandOf, OpenPlan } from '../commands.ts';
 import { checkLevel } from '../featureLevel.ts';
 import { commitPositions } from '../handlers/commitPositions.ts';
 import { checkPlans, whyNotCreated } from '../handlers/createTopic.ts';

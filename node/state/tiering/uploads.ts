@@ -1,6 +1,7 @@
 /** The commands that change a partition's extents. Each may be applied late, or twice. */
 import { offset } from '../../../base/units.ts';
-import type { ApplyResult, CommandOf } from '../commands.ts';
+import type { ApplyResult } from '../applyResult.ts';
+import type { CommandOf } from '../commands.ts';
 import type { MutableMetadata, MutablePartition } from '../mutableMetadata.ts';
 import { nextBaseOffset } from '../queries.ts';
 import { done, refuse } from '../result.ts';
