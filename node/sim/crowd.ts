@@ -1,6 +1,6 @@
 /**
  * A run of its own (`--focus crowd`): greedy, slow and stalled clients ask one node for many times
- * its memory, beside small applications and prompt clients of large records, new ones too (O1-O3).
+ * its memory, beside small applications and prompt clients of large records, new ones too (L1-L3).
  * Each client has its own bandwidth, pauses and record size, and each disk its own latency. Some
  * clients are fast at first, and slow down together. In some runs, nothing can be spilled.
  */

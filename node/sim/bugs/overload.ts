@@ -1,10 +1,10 @@
-/** Planted bugs in how a node shares its memory (O1-O3). */
+/** Planted bugs in how a node shares its memory (L1-L3). */
 import type { PlantedBug } from './types.ts';
 
 export const OVERLOAD_BUGS: readonly PlantedBug[] = [
   {
     name: 'FetchIgnoresMemory',
-    rule: 'O1',
+    rule: 'L1',
     what: "a fetch is answered although the node's memory is used up",
     foundBy: ['MemoryBounded'],
     focus: 'crowd',
@@ -19,7 +19,7 @@ export const OVERLOAD_BUGS: readonly PlantedBug[] = [
   },
   {
     name: 'RequestIgnoresMemory',
-    rule: 'O1',
+    rule: 'L1',
     what: "large requests are read although the node's memory is used up",
     foundBy: ['MemoryBounded'],
     focus: 'crowd',
@@ -34,7 +34,7 @@ export const OVERLOAD_BUGS: readonly PlantedBug[] = [
   },
   {
     name: 'SlowClientsTakeAll',
-    rule: 'O2',
+    rule: 'L2',
     what: 'slow clients may fill the memory of prompt ones',
     foundBy: ['WaitsEnd'],
     focus: 'crowd',
@@ -49,7 +49,7 @@ export const OVERLOAD_BUGS: readonly PlantedBug[] = [
   },
   {
     name: 'NothingSpilled',
-    rule: 'O2',
+    rule: 'L2',
     what: 'a new client waits for the memory that slow ones hold',
     foundBy: ['WaitsEnd'],
     focus: 'crowd',
@@ -64,7 +64,7 @@ export const OVERLOAD_BUGS: readonly PlantedBug[] = [
   },
   {
     name: 'SlowSenderHoldsWindow',
-    rule: 'O2',
+    rule: 'L2',
     what: 'a request that arrives slowly keeps its place in the write window',
     foundBy: ['WaitsEnd'],
     focus: 'crowd',
@@ -79,7 +79,7 @@ export const OVERLOAD_BUGS: readonly PlantedBug[] = [
   },
   {
     name: 'SlowClientClosed',
-    rule: 'O3',
+    rule: 'L3',
     what: 'a client that moves bytes slowly counts as stalled',
     foundBy: ['WaitsEnd'],
     focus: 'crowd',
@@ -94,7 +94,7 @@ export const OVERLOAD_BUGS: readonly PlantedBug[] = [
   },
   {
     name: 'StalledReaderKept',
-    rule: 'O3',
+    rule: 'L3',
     what: 'a client that reads nothing keeps the memory that others wait for',
     foundBy: ['WaitsEnd'],
     focus: 'crowd',
@@ -109,7 +109,7 @@ export const OVERLOAD_BUGS: readonly PlantedBug[] = [
   },
   {
     name: 'StalledWriterKept',
-    rule: 'O3',
+    rule: 'L3',
     what: 'a client that never ends its request keeps its memory',
     foundBy: ['WaitsEnd'],
     focus: 'crowd',
