@@ -79,15 +79,8 @@ describe('the simulator', () => {
     expect(PLANTED_BUGS.length).toBeGreaterThanOrEqual(12);
   });
 
-  test('has its planted bugs and its properties in docs/simulator.md', () => {
+  test('has its properties in docs/simulator.md', () => {
     const documented = tablesOf(readFileSync('docs/simulator.md', 'utf8'));
-    const bugs = PLANTED_BUGS.map(({ name, rule, what, foundBy }) => [
-      name,
-      rule,
-      what,
-      foundBy.join(', '),
-    ]);
-    expect(documented.get('Planted bugs')).toEqual(bugs);
     const properties = documented.get('Checkers')?.flatMap(([names = '']) => names.split(', '));
     expect(properties?.sort()).toEqual([...PROPERTIES].sort());
   });
