@@ -9,7 +9,6 @@
  */
 import type { Timer } from '../../base/system/clock.ts';
 import { WalrusError, isWalrusError, messageOf } from '../../base/errors.ts';
-import { requestSizeAdvice } from '../../base/net/frameLimit.ts';
 import type { ByteStream } from '../../base/system/network.ts';
 import { OpenRequests } from '../../base/net/openRequests.ts';
 import { MIB } from '../../base/units.ts';
@@ -29,10 +28,16 @@ import {
 import type { HandshakeResponse } from '../../protocol/client/handshake.ts';
 import { CLIENT_MAGIC } from '../../protocol/dialect.ts';
 import { FRAME_HEADER_BYTES, FrameDecoder } from '../../protocol/frame.ts';
+import {
+  connectionError,
+  rejectionError,
+  tooLargeError,
+  wrongProtocolError,
+} from './connectionErrors.ts';
 import { authenticate } from './credentials.ts';
 import type { Credentials } from './credentials.ts';
 import type { ClientWorld } from '../world.ts';
-import { TokenAuthenticator, lacksToken } from './tokenAuthenticator.ts';
+import { TokenAuthenticator } from './tokenAuthenticator.ts';
 import { Liveness } from './liveness.ts';
 import type { Watched } from './liveness.ts';
 import type { HeadWatch, RequestOptions } from './requestOptions.ts';
@@ -60,7 +65,7 @@ export interface ConnectionOptions {
   /** `host:port`. */
   readonly address: string;
   readonly clientName: string;
-  /** Signs in before any request is sent. */
+  /** Authenticates before any request is sent. */
   readonly credentials?: Credentials | undefined;
   /** The time for connecting and the handshake together, in ms. */
   readonly connectTimeoutMs: number;
@@ -235,7 +240,9 @@ export class Connection {
       () => this.#onReady(node),
       (error: unknown) =>
         this.#fail(
-          isWalrusError(error) ? this.#refused(error) : this.#failed(messageOf(error), error),
+          isWalrusError(error)
+            ? rejectionError(this.address, error)
+            : this.#failed(messageOf(error), error),
         ),
     );
   }
@@ -300,13 +307,7 @@ export class Connection {
       this.#node?.maxFrameBytes ?? Infinity,
       this.#options.topicFrameBytes?.() ?? 0,
     );
-    if (sizeBytes <= limitBytes) return null;
-    return new WalrusError(
-      'TOO_LARGE',
-      `Cannot send a ${api.name} of ${sizeBytes} bytes to ${this.address}: the node accepts up to ` +
-        `${limitBytes}; ${requestSizeAdvice(sizeBytes)}`,
-      { details: { sizeBytes, limitBytes } },
-    );
+    return sizeBytes <= limitBytes ? null : tooLargeError(this.address, api, sizeBytes, limitBytes);
   }
 
   #send<Request, Response>(
@@ -393,7 +394,11 @@ export class Connection {
     if (error === null) return;
     // Before the handshake, this is not a Walrus node at all. After it, the outcome of the pending
     // requests is unknown.
-    this.#fail(this.#node === null ? this.#notANode(error) : this.#failed(error.message, error));
+    this.#fail(
+      this.#node === null
+        ? wrongProtocolError(this.address, error)
+        : this.#failed(error.message, error),
+    );
   }
 
   #onBegun(begun: Uint8Array): void {
@@ -437,27 +442,12 @@ export class Connection {
   #onNotice(frame: Uint8Array): void {
     const reason = decodeResponse(APIS.Handshake, frame);
     if (!(reason instanceof WalrusError)) this.#waitLonger();
-    else if (this.#node === null) this.#fail(this.#refused(reason));
+    else if (this.#node === null) this.#fail(rejectionError(this.address, reason));
     else this.#fail(this.#failed(`${reason.message} (${reason.code})`, reason));
   }
 
-  #refused(reason: WalrusError): WalrusError {
-    if (lacksToken(reason)) return reason;
-    const { address } = this;
-    const message = `Rejected by ${address}: ${reason.message}`;
-    return new WalrusError(reason.code, message, { details: { address }, cause: reason });
-  }
-
-  #notANode(cause: WalrusError): WalrusError {
-    const { address } = this;
-    const message = `The server at ${address} does not speak the client protocol: give a node's client port`;
-    return new WalrusError('MALFORMED', message, { details: { address }, cause });
-  }
-
   #failed(reason: string, cause: unknown): WalrusError {
-    const { address } = this;
-    const message = `The connection with ${address} failed: ${reason}`;
-    return new WalrusError('CONNECTION_FAILED', message, { details: { address }, cause });
+    return connectionError(this.address, reason, cause);
   }
 
   #fail(error: WalrusError): void {

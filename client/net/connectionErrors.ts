@@ -1,0 +1,36 @@
+/** The errors that a connection reports to the user, with the node's address. */
+import { WalrusError } from '../../base/errors.ts';
+import { requestSizeAdvice } from '../../base/net/frameLimit.ts';
+import type { AnyApi } from '../../protocol/client/codec.ts';
+import { lacksToken } from './tokenAuthenticator.ts';
+
+export function connectionError(address: string, reason: string, cause: unknown): WalrusError {
+  const message = `The connection with ${address} failed: ${reason}`;
+  return new WalrusError('CONNECTION_FAILED', message, { details: { address }, cause });
+}
+
+/** Blames the node for a failed handshake or login, unless the client had no token to send. */
+export function rejectionError(address: string, reason: WalrusError): WalrusError {
+  if (lacksToken(reason)) return reason;
+  const message = `Rejected by ${address}: ${reason.message}`;
+  return new WalrusError(reason.code, message, { details: { address }, cause: reason });
+}
+
+export function wrongProtocolError(address: string, cause: WalrusError): WalrusError {
+  const message = `The server at ${address} does not speak the client protocol: give a node's client port`;
+  return new WalrusError('MALFORMED', message, { details: { address }, cause });
+}
+
+export function tooLargeError(
+  address: string,
+  api: AnyApi,
+  sizeBytes: number,
+  limitBytes: number,
+): WalrusError {
+  return new WalrusError(
+    'TOO_LARGE',
+    `Cannot send a ${api.name} of ${sizeBytes} bytes to ${address}: the node accepts up to ` +
+      `${limitBytes}; ${requestSizeAdvice(sizeBytes)}`,
+    { details: { sizeBytes, limitBytes } },
+  );
+}
