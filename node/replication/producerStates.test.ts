@@ -19,16 +19,16 @@ describe('check()', () => {
   test.each([
     ['a producer without idempotence', [-1, 0, 5], { type: 'Accept' }],
     ['the next sequence', [7, 1, 14], { type: 'Accept' }],
-    ['a repeat of the last batch', [7, 1, 12], { type: 'Duplicate', baseOffset: 112 }],
-    ['a repeat of the fifth last batch', [7, 1, 4], { type: 'Duplicate', baseOffset: 104 }],
-    ['a repeat that is older than can be known', [7, 1, 2], 'OUT_OF_ORDER_SEQUENCE'],
+    ['a retry of the last batch', [7, 1, 12], { type: 'Duplicate', baseOffset: 112 }],
+    ['a retry of the fifth last batch', [7, 1, 4], { type: 'Duplicate', baseOffset: 104 }],
+    ['a retry too old to recognize', [7, 1, 2], 'OUT_OF_ORDER_SEQUENCE'],
     ['a part of a stored batch', [7, 1, 12, 1], 'OUT_OF_ORDER_SEQUENCE'],
     ['a gap', [7, 1, 16], 'OUT_OF_ORDER_SEQUENCE'],
     ['an older epoch', [7, 0, 14], 'PRODUCER_FENCED'],
     ['a newer epoch from 0', [7, 2, 0], { type: 'Accept' }],
-    ['a newer epoch from elsewhere', [7, 2, 14], 'OUT_OF_ORDER_SEQUENCE'],
+    ['a newer epoch from above 0', [7, 2, 14], 'OUT_OF_ORDER_SEQUENCE'],
     ['an unknown producer from 0', [8, 0, 0], { type: 'Accept' }],
-    ['an unknown producer from elsewhere', [8, 0, 2], 'UNKNOWN_PRODUCER'],
+    ['an unknown producer from above 0', [8, 0, 2], 'UNKNOWN_PRODUCER'],
   ] as [string, Parameters<typeof batch>, unknown][])('judges %s', (_what, args, expected) => {
     expect(verdict(states, ...args)).toEqual(expected);
   });

@@ -95,8 +95,8 @@ describe('operators', () => {
   );
 
   test.each([
-    ['take back a node that finds no host', false],
-    ['take back no node that has found a host meanwhile', true],
+    ['scale away an unschedulable node', false],
+    ['scale away no node that was scheduled meanwhile', true],
   ])('%s', (_, isLate) => takenBack(isLate), SCENARIOS_MS_MAX);
 
   test(

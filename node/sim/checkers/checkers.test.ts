@@ -170,8 +170,8 @@ describe('the checker of the shared cursor', () => {
 
   test.each([
     ['a record is skipped', ['a', 'c'], false],
-    ['nobody put a record', ['a', 'b', 'c', 'x'], false],
-    ['a record is given twice in peace', ['a', 'b', 'b', 'c'], true],
+    ['a record was never written', ['a', 'b', 'c', 'x'], false],
+    ['a record is delivered twice without faults', ['a', 'b', 'b', 'c'], true],
   ])('finds that %s', (_what, got, isFaultless) => {
     expect(() => checkSharedCursor(cursor(got), isFaultless)).toThrow(Violation);
   });

@@ -119,7 +119,7 @@ const SETUP = {
 /** What differs from a cluster in which all is well, and what is said of it. */
 const CASES: readonly (readonly [string, Partial<Facts>, readonly string[]])[] = [
   ['nothing is wrong', {}, []],
-  ['one node is all there is', { nodes: [node(1)], wantedVoters: 3 }, []],
+  ['a single node', { nodes: [node(1)], wantedVoters: 3 }, []],
   [
     'only a client port answers',
     {
@@ -340,7 +340,7 @@ const CASES: readonly (readonly [string, Partial<Facts>, readonly string[]])[] =
     ['notice: An upgrade is under way | walrus cluster upgrade'],
   ],
   [
-    'an upgrade can still be taken back',
+    'an upgrade can still be rolled back',
     { upgrade: { featureLevel: 1, featureLevelMax: 2, nodesBehind: [], finalInMs: 9000 } },
     ['notice: The upgrade is not final yet | walrus cluster upgrade'],
   ],
