@@ -34,6 +34,7 @@ import { watchEventLoop } from './io/eventLoopSampler.ts';
 import { PrometheusMetrics, addProcessMetrics } from './io/metrics.ts';
 import { nativeEncoders } from './io/encoders.ts';
 import { installNativeCrc32c } from './io/nativeCrc32c.ts';
+import { keepLoopsOptimized } from './io/v8Tuning.ts';
 import { RealClock, cpuMs } from './io/realClock.ts';
 import { ThreadedDisk } from './io/diskThread.ts';
 import { RealRandom } from './io/realRandom.ts';
@@ -85,6 +86,7 @@ export async function runNode(settings: NodeSettings): Promise<RunningNode> {
     file: settings.logFile,
     fields: { nodeId: settings.nodeId },
   });
+  keepLoopsOptimized();
   await installNativeCrc32c(logger);
   installZlib(zlib);
   installEncoders(nativeEncoders(logger));
