@@ -7,14 +7,16 @@ import type { Clock } from '../../base/system/clock.ts';
 const COUNT_MAX = 15;
 /** A disk that has synced nothing for this long may have become another one. */
 const FORGOTTEN_MS = 60_000;
+/** A busy event loop can take this long to notice that a sync has ended. */
+const UNNOTICED_MS_MAX = 2000;
 
 export class SyncTimes {
-  readonly #clock: Clock;
+  readonly #clock: Pick<Clock, 'monotonicMs'>;
   #times: number[] = [];
   #atMs = Number.NEGATIVE_INFINITY;
   #startedMs: number | null = null;
 
-  constructor(clock: Clock) {
+  constructor(clock: Pick<Clock, 'monotonicMs'>) {
     this.#clock = clock;
   }
 
@@ -46,7 +48,9 @@ export class SyncTimes {
     const nowMs = this.#clock.monotonicMs();
     if (this.#startedMs !== null) {
       const ageMs = nowMs - this.#startedMs;
-      return Math.max(ageMs, middleOf(this.#times) ?? 0);
+      // A young sync counts only as far as the last one, which the disk's thread has timed.
+      const trustedMs = ageMs < UNNOTICED_MS_MAX ? Math.min(ageMs, this.#times.at(-1) ?? 0) : ageMs;
+      return Math.max(trustedMs, middleOf(this.#times) ?? 0);
     }
     return nowMs - this.#atMs < FORGOTTEN_MS ? middleOf(this.#times) : null;
   }
