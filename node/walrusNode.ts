@@ -392,6 +392,7 @@ export class WalrusNode {
       marks: this.#options.space,
     });
     const segments = new SegmentManager({
+      starvation: this.#starvation,
       space,
       self,
       bootEpoch: identity.bootEpoch,

@@ -9,13 +9,15 @@ export const OPEN_MS_MAX = 3000;
 
 export class LeaderReport {
   readonly #clock: Clock;
+  readonly #starvation: { readonly graceMs: number };
   /** When each segment that this node should lead lost its leader. */
   #missingSinceMs = new Map<SegmentId, number>();
   /** What each segment had committed at the last check of whether its members keep up. */
   readonly #committedBefore = new Map<SegmentId, Offset>();
 
-  constructor(clock: Clock) {
+  constructor(clock: Clock, starvation: { readonly graceMs: number }) {
     this.#clock = clock;
+    this.#starvation = starvation;
   }
 
   /**
@@ -66,7 +68,7 @@ export class LeaderReport {
       if (leader === undefined) {
         const sinceMs = this.#missingSinceMs.get(segmentId) ?? nowMs;
         missing.set(segmentId, sinceMs);
-        if (nowMs - sinceMs < OPEN_MS_MAX) continue;
+        if (nowMs - sinceMs < OPEN_MS_MAX + this.#starvation.graceMs) continue;
       }
       unled.push(segmentId);
     }

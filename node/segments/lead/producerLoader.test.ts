@@ -1,27 +1,32 @@
 import { expect, test } from '@jest/globals';
 import { BufferPool } from '../../../base/binary/bufferPool.ts';
 import { WalrusError } from '../../../base/errors.ts';
-import { offset } from '../../../base/units.ts';
+import { nodeId, offset } from '../../../base/units.ts';
 import { ProducerStates } from '../../replication/producerStates.ts';
 import type { ReplicaHost } from '../../replication/replicaHost.ts';
 import { TestCluster, close, createTopic, places, plan } from '../../state/testing/fixture.ts';
 import { ProducerLoader } from './producerLoader.ts';
 
 /** A node on which no copy of anything can be read. */
-function loaderFor(cluster: TestCluster): ProducerLoader {
+function loaderFor(cluster: TestCluster, timeouts: unknown[] = []): ProducerLoader {
   const host = {
     diskId: '',
     producersAt: () => Promise.reject(new WalrusError('REPLICA_UNKNOWN', 'no copy here')),
   } as unknown as ReplicaHost; // a double: the loader asks nothing else of it
   return new ProducerLoader({
     host,
+    session: { aliveNodeIds: new Set([nodeId(2), nodeId(3)]) },
+    starvation: { graceMs: 4000 },
     clock: { monotonicMs: () => 0 },
     metadata: { state: cluster.state },
     logger: { log: () => undefined },
     buffers: new BufferPool({ maxFreeBytes: 0 }),
     rpc: {
       handle: () => undefined,
-      call: () => Promise.reject(new WalrusError('CONNECTION_FAILED', 'nobody answers')),
+      call: (_address, _api, _request, timeout) => {
+        timeouts.push(timeout);
+        return Promise.reject(new WalrusError('CONNECTION_FAILED', 'nobody answers'));
+      },
     },
   });
 }
@@ -42,4 +47,11 @@ test('load() fails above offset 0 if the previous segment is missing (ADR 0111)'
   cluster.state.topics.get('t')?.partitions[0]?.segments.splice(0, 2);
   const loading = loaderFor(cluster).load(cluster.segment(3));
   await expect(loading).rejects.toMatchObject({ code: 'REPLICA_UNKNOWN' });
+});
+
+test('in a starved cluster, load() waits longer for live replicas, but not for dead ones', async () => {
+  const cluster = new TestCluster(3).ok(createTopic('t', plan(1, 1, 2, 3)), close(1));
+  const timeouts: unknown[] = [];
+  await expect(loaderFor(cluster, timeouts).load(cluster.segment(2))).rejects.toThrow(WalrusError);
+  expect(timeouts.slice(0, 3)).toEqual([1000, 5000, 5000]);
 });

@@ -13,6 +13,7 @@ import type { SegmentCopierOptions } from '../../replication/segmentCopier.ts';
 import { partitionRecord, successorOf } from '../../state/queries.ts';
 import { remoteOf } from '../../state/tiering/remoteLog.ts';
 import type { SegmentRecord } from '../../state/types.ts';
+import type { NodeSession } from '../types.ts';
 import { keepsSnapshot } from './producerCleanup.ts';
 import { isBareHole, remainingMembers } from '../../state/loss.ts';
 
@@ -21,6 +22,8 @@ const REQUEST_TIMEOUT_MS = 1000;
 export interface ProducerLoaderOptions extends SegmentCopierOptions {
   readonly clock: Pick<Clock, 'monotonicMs'>;
   readonly host: ReplicaHost;
+  readonly session: Pick<NodeSession, 'aliveNodeIds'>;
+  readonly starvation: { readonly graceMs: number };
 }
 
 export class ProducerLoader {
@@ -148,7 +151,7 @@ export class ProducerLoader {
 
   async #request(segment: SegmentRecord): Promise<ProducerStates | null> {
     const end = segment.endOffset ?? segment.baseOffset;
-    const { host, rpc, logger } = this.#options;
+    const { host, rpc, logger, session, starvation } = this.#options;
     try {
       return ProducerStates.decode(await host.producersAt(segment, end));
     } catch (error) {
@@ -158,12 +161,14 @@ export class ProducerLoader {
     for (const place of segment.ensemble) {
       const address = this.#options.metadata.state.nodes.get(place.nodeId)?.peerAddress;
       if (address === undefined || place.diskId === host.diskId) continue;
+      // A busy replica is worth the wait: without its state, the whole segment has to be read.
+      const graceMs = session.aliveNodeIds.has(place.nodeId) ? starvation.graceMs : 0;
       try {
         const { snapshot } = await rpc.call(
           address,
           PRODUCER_SNAPSHOT,
           request,
-          REQUEST_TIMEOUT_MS,
+          REQUEST_TIMEOUT_MS + graceMs,
         );
         return ProducerStates.decode(snapshot);
       } catch (error) {

@@ -34,6 +34,8 @@ const BEFORE_CLOSE_MS_MAX = 1000;
  */
 const CLOSE_TIMEOUT_MS = 500;
 const CLOSE_RETRY_MS = 50;
+/** If the digest takes longer to read, the heartbeat requests a recovery. */
+const DIGEST_READ_MS_MAX = 2000;
 /** How often the ages of segments, and limits that have changed, are checked. */
 const AGE_CHECK_MS = 1000;
 /** On a full disk, a compacted topic's segment closes at this age: its records may free others. */
@@ -57,7 +59,7 @@ export class SegmentCloser {
   readonly #leaders: ReadonlyMap<SegmentId, SegmentLeader>;
   /** Segments that are being closed; the close begins at the end of the turn at the latest. */
   readonly #closing = new Set<SegmentId>();
-  /** Segments whose end has been proposed but is not in the metadata yet. */
+  /** Segments whose end is being read or proposed, and is not in the metadata yet. */
   readonly #sealing = new Set<SegmentId>();
   readonly #beforeClose: BeforeClose[] = [];
   readonly #queue: CloseQueue;
@@ -195,13 +197,19 @@ export class SegmentCloser {
 
   /** null: this leader's replica is damaged or too slow, so a recovery finds the end. */
   async #freeze(leader: SegmentLeader): Promise<ReplicaTail | null> {
+    const { segmentId } = leader.segment;
+    this.#sealing.add(segmentId);
+    const giveUp = (): void => void this.#sealing.delete(segmentId);
+    const timer = this.#options.clock.setTimer(DIGEST_READ_MS_MAX, giveUp);
     try {
       return await leader.freeze();
     } catch (error) {
       if (!isWalrusError(error)) throw error;
-      const { segmentId } = leader.segment;
+      giveUp();
       this.#options.logger.log('warn', 'cannot close a segment', { segmentId, why: error.message });
       return null;
+    } finally {
+      timer.cancel();
     }
   }
 

@@ -54,6 +54,7 @@ export interface SegmentManagerOptions extends Pick<
   readonly rpc: PeerRpc;
   readonly metrics: Metrics;
   readonly space: DiskSpace;
+  readonly starvation: { readonly graceMs: number };
 }
 
 export class SegmentManager implements SegmentAppender {
@@ -76,7 +77,7 @@ export class SegmentManager implements SegmentAppender {
     this.#options = options;
     this.#leaderClock = new BatchingClock(options.clock);
     this.#spares = new SpareBatches(this.#leaderClock);
-    this.#report = new LeaderReport(options.clock);
+    this.#report = new LeaderReport(options.clock, options.starvation);
     this.#disks = new MemberDisks({ ...options, leaders: () => this.leaders() });
     this.producers = new ProducerLoader(options);
     const { metadata } = options;
