@@ -4,12 +4,7 @@ import { WalrusError, isWalrusError } from '../../base/errors.ts';
 import { inOrder } from '../../base/scheduling/inOrder.ts';
 import { offset } from '../../base/units.ts';
 import { isOfTransaction, markerOf } from '../../protocol/marker.ts';
-import {
-  baseOffsetOf,
-  producerIdOf,
-  someBatch,
-  splitBatches,
-} from '../../protocol/recordBatch.ts';
+import { baseOffsetOf, producerIdOf, someBatch, splitBatches } from '../../protocol/recordBatch.ts';
 import { segmentAt } from '../state/queries.ts';
 import type { Extent } from '../state/tiering/fields.ts';
 import { firstPendingAt, remoteOf } from '../state/tiering/remoteLog.ts';

@@ -11,17 +11,8 @@ import { endOf, restore } from '../testing/tiering/topicRestores.ts';
 import { CALM_STORE } from '../sim/simStore.ts';
 import { committedPosition } from '../state/queries.ts';
 import { KafkaTransactor } from '../testing/kafkaTransactor.ts';
-import {
-  LASTING,
-  valuesOf,
-  withOwedMarker,
-} from '../testing/tiering/backupFixtures.ts';
-import {
-  COMPACTED,
-  EVICTED,
-  TieredCluster,
-  tableOf,
-} from '../testing/tiering/tieredCluster.ts';
+import { LASTING, valuesOf, withOwedMarker } from '../testing/tiering/backupFixtures.ts';
+import { COMPACTED, EVICTED, TieredCluster, tableOf } from '../testing/tiering/tieredCluster.ts';
 
 test('a lost tail is uploaded again before a deletion', async () => {
   const world = await new TieredCluster({ nodeCount: 1, tiering: LASTING }).start();

@@ -26,7 +26,12 @@ import { splitPeerId } from '../peers/generation.ts';
 import { hasMetadata } from '../rescue/storedMetadata.ts';
 import type { FoundingCheck } from './foundingCheck.ts';
 import { mark, unmark } from '../rescue/markerFiles.ts';
-import { beginRestoring, discardRestore, endRestoring, isRestoring } from '../restore/restoreIntent.ts';
+import {
+  beginRestoring,
+  discardRestore,
+  endRestoring,
+  isRestoring,
+} from '../restore/restoreIntent.ts';
 import { refusal } from './refusal.ts';
 import { formatDisk, readDiskIdentity } from '../storage/formatDisk.ts';
 import { RAFT_DIRECTORY } from '../rescue/markers.ts';

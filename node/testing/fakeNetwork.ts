@@ -4,12 +4,7 @@
  */
 import type { Clock } from '../../base/system/clock.ts';
 import { WalrusError } from '../../base/errors.ts';
-import type {
-  ByteStream,
-  Listener,
-  Network,
-  StreamHandlers,
-} from '../../base/system/network.ts';
+import type { ByteStream, Listener, Network, StreamHandlers } from '../../base/system/network.ts';
 
 type Accept = (stream: ByteStream) => StreamHandlers;
 
