@@ -23,7 +23,11 @@ export interface Reporter {
   readonly raft: RaftNode;
   readonly metadata: MetadataService;
   readonly segments: SegmentManager;
-  readonly repair: { incomplete(): ReadonlySet<unknown>; isCatchingUp(): boolean };
+  readonly repair: {
+    readonly hasChecked: boolean;
+    incomplete(): ReadonlySet<SegmentId>;
+    isCatchingUp(): boolean;
+  };
   readonly space: DiskSpace;
 }
 
