@@ -36,7 +36,7 @@ import { TEXT_GET_ITEMS } from './items/textGet.ts';
 import { TEXT_PUT_ITEMS } from './items/textPut.ts';
 import { TLS_ITEMS } from './items/tls.ts';
 import { parseOptions, usage } from './options.ts';
-import { writeDocuments } from './peers/documents.ts';
+import { writeDocuments } from './documents.ts';
 import { NatsServers } from './peers/natsServers.ts';
 import { showContests } from './peers/table.ts';
 import { SEGMENTS_AS_KAFKA } from './peers/walrusLegs.ts';

@@ -10,7 +10,7 @@ import { parseAmount } from '../headline/options.ts';
 import { ROOT, type Side, startKafka, startWalrus, versionOf } from '../headline/sides.ts';
 import { KafkaDriver, javaWithKafka } from '../kafkaDriver.ts';
 import { readDeviceWrites } from '../machine.ts';
-import { rewriteMarked } from '../peers/documents.ts';
+import { rewriteMarked } from '../documents.ts';
 import { stopAll, threadMs } from '../processes.ts';
 import { BUSY_RATE, USUAL_RATE, everydayTable, requestSizingTable } from './tables.ts';
 import type { EverydayResults, Round } from './tables.ts';

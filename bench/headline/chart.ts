@@ -1,5 +1,5 @@
 /** The ratios to Kafka as SVG. It has its own background, so it is readable on any page. Pure. */
-import { svgText } from '../peers/plot.ts';
+import { svgText } from '../svg.ts';
 import type { Comparison } from './comparisons.ts';
 
 /** A column of bars. All panels have the same rows. */

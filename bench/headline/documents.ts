@@ -2,7 +2,7 @@
 import fs from 'node:fs';
 import path from 'node:path';
 import { KAFKA_NAME } from '../kafkaDriver.ts';
-import { rewriteMarked } from '../peers/documents.ts';
+import { rewriteMarked } from '../documents.ts';
 import { ratioChart } from './chart.ts';
 import { compareRows, selectRows } from './comparisons.ts';
 import type { Results } from './results.ts';

@@ -4,7 +4,7 @@ import path from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { ROOT } from '../headline/sides.ts';
 import { KafkaDriver, javaWithKafka } from '../kafkaDriver.ts';
-import { rewriteMarked } from '../peers/documents.ts';
+import { rewriteMarked } from '../documents.ts';
 import { threadMs } from '../processes.ts';
 import { table } from '../report.ts';
 import { drawTimelines } from '../scaleOut/chart.ts';

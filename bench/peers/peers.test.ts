@@ -6,9 +6,9 @@ import type { ContestResult, Side } from '../run.ts';
 import { spreadOf } from '../stats.ts';
 import { parseReport } from './batches.ts';
 import { parseDbBench } from './dbBenchOutput.ts';
-import { replaceMarked, writeDocuments } from './documents.ts';
+import { replaceMarked, writeDocuments } from '../documents.ts';
 import { NatsDecoder, checkPubAck } from './natsWire.ts';
-import { barChart } from './plot.ts';
+import { barChart } from '../svg.ts';
 import { showContests } from './table.ts';
 
 describe('what tools print', () => {

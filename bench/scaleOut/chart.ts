@@ -1,5 +1,5 @@
 /** Each node's load over time as SVG: a column for each product, on the same scales. Pure. */
-import { svgDocument, svgText } from '../peers/plot.ts';
+import { svgDocument, svgText } from '../svg.ts';
 import { type Interval, NODES_AFTER, NODES_BEFORE, type Timeline } from './timeline.ts';
 
 const LEFT = 48;

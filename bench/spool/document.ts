@@ -1,6 +1,6 @@
 /** Writes the results of the `spool` items into docs/benchmarks.md. */
 import path from 'node:path';
-import { rewriteMarked } from '../peers/documents.ts';
+import { rewriteMarked } from '../documents.ts';
 import { table } from '../report.ts';
 import type { ContestResult } from '../run.ts';
 import { fullNumber } from '../stats.ts';

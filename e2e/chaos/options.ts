@@ -2,8 +2,8 @@
 import { parseArgs } from 'node:util';
 import { EXTRAS, extrasOf } from './plan.ts';
 import type { Extra } from './plan.ts';
-import { FAULT_NAMES, faultOf } from './unwell/ailments.ts';
-import type { Fault } from './unwell/ailments.ts';
+import { FAULT_NAMES, faultOf } from './unwell/faults.ts';
+import type { Fault } from './unwell/faults.ts';
 
 export const SCENARIOS = ['faults', 'failover', 'file', 'soak', 'bank', 'unwell'] as const;
 export type Scenario = (typeof SCENARIOS)[number];

@@ -2,7 +2,7 @@ import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { pause } from '../../scripts/tools/wait.ts';
 import { startCluster } from '../kube/cluster.ts';
 import type { LocalCluster } from '../kube/cluster.ts';
-import { MortalOperator } from './mortalOperator.ts';
+import { MortalOperator } from './killableOperator.ts';
 import { TestedCluster, WHOLE } from './testedCluster.ts';
 
 /** With five voters, the metadata keeps a leader without two of them. */

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { createHash } from 'node:crypto';
 import { GROWING, GrowingDisks } from '../kube/growingDisks.ts';
-import { MortalOperator } from './mortalOperator.ts';
+import { MortalOperator } from './killableOperator.ts';
 import { TestedCluster, WHOLE, changed } from './testedCluster.ts';
 
 const MS_MAX = 400_000;

@@ -9,8 +9,8 @@ import { HTTP_PORT, PEER_PORT } from '../../operator/desired/names.ts';
 import { pause } from '../../scripts/tools/wait.ts';
 import { startCluster } from '../kube/cluster.ts';
 import { throttlePort } from '../kube/network.ts';
-import { TOPIC, connected, readAll, write } from './cargo.ts';
-import { MortalOperator } from './mortalOperator.ts';
+import { TOPIC, connected, readAll, write } from './bulkRecords.ts';
+import { MortalOperator } from './killableOperator.ts';
 import { TestedCluster, isReady } from './testedCluster.ts';
 
 export const OLD_HOSTS = ['n1', 'n2', 'n3'];

@@ -6,7 +6,7 @@ import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { PEER_PORT } from '../../operator/desired/names.ts';
 import { pause } from '../../scripts/tools/wait.ts';
 import { throttleInbound } from '../kube/network.ts';
-import { TOPIC, connected, readAll, write } from './cargo.ts';
+import { TOPIC, connected, readAll, write } from './bulkRecords.ts';
 import { HISTORY_RECORDS, OLD_HOSTS, Pool, TEST_MS_MAX } from './pool.ts';
 import type { Sample } from './pool.ts';
 import { WHOLE } from './testedCluster.ts';

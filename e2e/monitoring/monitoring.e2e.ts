@@ -18,7 +18,7 @@ import type { KubeCluster } from '../kube/cluster.ts';
 import { isDefinitionOurs, removeDefinition } from '../kube/definition.ts';
 import { ROOT } from '../kube/root.ts';
 import { Load } from './load.ts';
-import { OperatorProcess } from './operatorProcess.ts';
+import { OperatorProcess } from '../launcher/operatorProcess.ts';
 import { PrometheusProcess } from './prometheusProcess.ts';
 import type { Target } from './prometheusProcess.ts';
 

@@ -6,7 +6,7 @@ import process from 'node:process';
 import { cacheRoot } from '../../../scripts/tools/cache.ts';
 import { installOne } from '../../kafka/install.ts';
 import type { ChaosOptions } from '../options.ts';
-import type { Fault } from './ailments.ts';
+import type { Fault } from './faults.ts';
 import { clientKinds } from './application.ts';
 import { createHosts, enterNamespaces } from './hosts.ts';
 import { startKafka, startWalrus } from './servers.ts';

@@ -5,7 +5,7 @@ import { KAFKA_ERROR } from '../../../protocol/kafka/errors.ts';
 import { pause } from '../../../scripts/tools/wait.ts';
 import { Wire } from '../../kafka/wire.ts';
 import type { ApiName, Request, Response } from '../../kafka/wire.ts';
-import type { Patient } from './ailments.ts';
+import type { Patient } from './faults.ts';
 import { PARTITION_COUNT } from './flow.ts';
 import type { Host } from './hosts.ts';
 

@@ -2,8 +2,8 @@
 import os from 'node:os';
 import path from 'node:path';
 import { pause } from '../../../scripts/tools/wait.ts';
-import { afflict } from './ailments.ts';
-import type { Fault, Patient } from './ailments.ts';
+import { afflict } from './faults.ts';
+import type { Fault, Patient } from './faults.ts';
 import { Application } from './application.ts';
 import type { ClientKind } from './application.ts';
 import { PARTITION_COUNT } from './flow.ts';

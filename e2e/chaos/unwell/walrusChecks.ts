@@ -6,7 +6,7 @@ import { connect, connectText } from '../../../client/index.ts';
 import type { Finding } from '../../../protocol/admin/doctor/finding.ts';
 import { pause, waitFor } from '../../../scripts/tools/wait.ts';
 import { ClientProcess } from '../../kafka/clientProcess.ts';
-import type { Patient } from './ailments.ts';
+import type { Patient } from './faults.ts';
 import { TOPIC_FLOWS } from './application.ts';
 import type { Application } from './application.ts';
 import { storageProblem } from './flow.ts';

@@ -1,11 +1,11 @@
 /** Writes the results beside other products into bench/peers/README.md. */
 import fs from 'node:fs';
 import path from 'node:path';
-import type { ContestResult, Side } from '../run.ts';
-import { shortNumber } from '../stats.ts';
-import { barChart } from './plot.ts';
-import type { Bar, BarGroup } from './plot.ts';
-import { showContests } from './table.ts';
+import type { ContestResult, Side } from './run.ts';
+import { shortNumber } from './stats.ts';
+import { barChart } from './svg.ts';
+import type { Bar, BarGroup } from './svg.ts';
+import { showContests } from './peers/table.ts';
 
 const PLOTS = [
   { file: 'plots/peers-rates.svg', title: 'Records a second: more is better', isOfRates: true },
