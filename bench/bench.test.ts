@@ -1,7 +1,8 @@
 import { describe, expect, test } from '@jest/globals';
+import { replaceMarked } from './documents.ts';
 import { Latencies, percentile, shortNumber, spreadOf } from './stats.ts';
 import type { BenchContext, Comparison, Peer, Sample } from './types.ts';
-import { Unavailable } from './peers/fetch.ts';
+import { Unavailable } from './types.ts';
 import { compare, contest, measure } from './run.ts';
 import { showResults } from './report.ts';
 import { parseOptions } from './options.ts';
@@ -10,13 +11,6 @@ const context: BenchContext = {
   directory: '',
   seconds: 1,
   rounds: 3,
-  kills: 1,
-  days: 1,
-  logMegabytes: 1,
-  partitions: 1,
-  cluster: () => Promise.reject(new Error('there is none')),
-  kafka: () => Promise.reject(new Error('there is none')),
-  nats: () => Promise.reject(new Error('there is none')),
   quietly: (_item, _side, leg) => leg(),
   say: () => undefined,
   note: () => undefined,
@@ -87,7 +81,6 @@ describe('comparisons', () => {
   test.each([
     [{ targetRatio: 0.81 }, false],
     [{ targetRatio: 0.8, targetRate: 9 }, false],
-    [{ targetRatio: 0.8, targetRate: 9, isEither: true }, true],
     [{ targetRate: 8 }, true],
     [{}, null],
   ])('are judged by %j', async (targets, isMet) => {
@@ -114,40 +107,34 @@ test('one leg of Walrus serves all peers, and one that cannot be had is skipped'
       name: 'a',
       title: 'A',
       unit: 'x/s',
-      figure: 'rate',
-      hasWarmUp: true,
-      differences: [],
       subject: leg('W', { rate: 30, p50Ms: 1, p99Ms: 4 }),
       peers: [
-        peer('A', { targetRatio: 3, targetP50Ratio: 0.5 }),
+        peer('A', { targetRatio: 3 }),
         peer('B', { prepare: () => Promise.reject(new Unavailable('B needs Go')) }),
-        peer('C', { targetP99Ratio: 1 }),
-        peer('F', { isFloor: true, baseline: leg('F', { rate: 25, p50Ms: 1, p99Ms: 1 }) }),
+        peer('C', { targetRatio: 4 }),
       ],
     },
     { ...context, rounds: 2, note: (line) => notes.push(line) },
   );
-  expect([order.join(''), notes]).toEqual(['ACFWACFWWFCA', ['Skipped: B needs Go']]);
+  expect([order.join(''), notes]).toEqual(['ACWWCA', ['Skipped: B needs Go']]);
   expect(comparisons.map(({ target, isMet }) => [target, isMet])).toEqual([
-    ['ratio 3 and p50 ratio at most 0.5', true],
-    ['p99 ratio below 1', false],
-    ['', null],
-  ]);
-  expect(comparisons.map(({ floor }) => floor && [floor.ratio.median, floor.isMet])).toEqual([
-    [2.5, false],
-    [2.5, true],
-    undefined,
+    ['ratio 3', true],
+    ['ratio 4', false],
   ]);
 });
 
 test.each([
-  [['--peers'], true, 3],
-  [['--peers', '--no-write'], false, 3],
-  [['--peers', '--only', 'peers-one'], false, 3],
-  [['--only', 'peers'], false, 3],
-  [[], false, 5],
-])('only a whole run of the peers writes the documents: %j', (args, writesDocuments, rounds) => {
-  expect(parseOptions(args)).toMatchObject({ writesDocuments, rounds });
+  ['--only spool', true],
+  ['--only spool --no-write', false],
+  ['--only spool-1', false],
+])('writes the manual only after a whole run: %s', (line, writesSpool) => {
+  expect(parseOptions(line.split(' '))).toMatchObject({ writesSpool });
+});
+
+test('replaces only the text between the markers', () => {
+  const marked = (text: string): string => `a <!-- m: begin -->${text}<!-- m: end --> z`;
+  expect(replaceMarked(marked('old'), '$& new\n', 'm')).toBe(marked('\n\n$& new\n\n'));
+  expect(() => replaceMarked('<!-- m: begin -->', '', 'm')).toThrow('a document lacks');
 });
 
 test('a limit holds for every value of a measurement', async () => {

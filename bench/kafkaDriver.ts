@@ -1,12 +1,12 @@
-/** Kafka's programs, and one JVM that runs its tools and clients (KafkaDriver.java). */
+/** Kafka's programs, and one JVM that runs its tools (KafkaDriver.java) or a load. */
 import type { ChildProcess } from 'node:child_process';
 import path from 'node:path';
 import process from 'node:process';
 import readline from 'node:readline';
 import { KAFKA, install } from '../e2e/kafka/install.ts';
 import { cacheRoot } from '../scripts/tools/cache.ts';
-import { Unavailable } from './peers/fetch.ts';
 import { kill, startProgram } from './processes.ts';
+import { Unavailable } from './types.ts';
 
 export const KAFKA_NAME = `Kafka ${KAFKA}`;
 /** Longer than the longest leg. */
@@ -31,7 +31,6 @@ export function javaWithKafka(): string[] {
 export class KafkaDriver {
   readonly #process: ChildProcess;
   readonly #lines: AsyncIterator<string, undefined>;
-  #topicsCount = 0;
 
   constructor(
     java: readonly string[],
@@ -45,7 +44,7 @@ export class KafkaDriver {
   }
 
   /**
-   * @param name - The class of a tool, or a command of KafkaDriver.java.
+   * @param name - The class of a tool, or a command of another driver.
    * @returns what it printed. @throws {Error} when it fails.
    */
   async run(name: string, args: readonly string[]): Promise<string> {
@@ -71,33 +70,6 @@ export class KafkaDriver {
   tool(name: string, addresses: readonly string[], args: readonly string[]): Promise<string> {
     const all = ['--bootstrap-server', addresses.join(','), ...args];
     return this.run(`org.apache.kafka.tools.${name}`, all);
-  }
-
-  /** @returns the name of a new topic of three copies, once its partitions have leaders. */
-  async createTopic(
-    addresses: readonly string[],
-    partitions: number,
-    settings: readonly string[],
-  ): Promise<string> {
-    this.#topicsCount += 1;
-    const topic = `bench-kafka-${this.#topicsCount}`;
-    await this.tool('TopicCommand', addresses, [
-      '--create',
-      '--topic',
-      topic,
-      '--partitions',
-      String(partitions),
-      '--replication-factor',
-      '3',
-      ...settings.flatMap((setting) => ['--config', setting]),
-    ]);
-    const servers = `bootstrap.servers=${addresses.join(',')}`;
-    await this.run('await', [`topic=${topic}`, `partitions=${partitions}`, servers]);
-    return topic;
-  }
-
-  async deleteTopic(addresses: readonly string[], topic: string): Promise<void> {
-    await this.tool('TopicCommand', addresses, ['--delete', '--topic', topic]);
   }
 
   end(): Promise<void> {

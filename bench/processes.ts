@@ -6,7 +6,6 @@ import fs from 'node:fs';
 import path from 'node:path';
 import process from 'node:process';
 import { setTimeout as delay } from 'node:timers/promises';
-import { messageOf } from '../base/errors.ts';
 
 const ROOT = path.resolve(import.meta.dirname, '..');
 /** How the kernel counts processor time: ticks of 10 ms. */
@@ -17,7 +16,6 @@ const TICK_MS = 10;
 const USER_TICKS_AT = 11;
 const KERNEL_TICKS_AT = 12;
 const LOOK_EVERY_MS = 5;
-const SAID_CHARACTERS_MAX = 500;
 
 /** What still runs, and the signal that ends it when the benchmark is interrupted. */
 const running = new Map<ChildProcess, NodeJS.Signals>();
@@ -77,63 +75,6 @@ export async function kill(child: ChildProcess): Promise<void> {
 /** Ends all programs that still run: the benchmark was interrupted. */
 export function stopAll(): void {
   for (const [child, signal] of running) child.kill(signal);
-}
-
-/**
- * Runs a program of this project to its end; returns what it printed. @throws {Error} when it
- * fails.
- */
-export async function runNode(
-  script: string,
-  args: readonly string[],
-  codes: readonly number[] = [0],
-): Promise<string> {
-  return await outputOf(startNode(script, args, ['ignore', 'pipe', 'inherit']), script, codes);
-}
-
-/** As `runNode`, but its warnings are shown only if it fails. */
-export function runQuietly(script: string, args: readonly string[]): Promise<string> {
-  return quietOutputOf(startNode(script, args, ['ignore', 'pipe', 'pipe']), script);
-}
-
-/** As `outputOf`; the end of what the process says on stderr is a part of the error. */
-export async function quietOutputOf(child: ChildProcess, what: string): Promise<string> {
-  let said = '';
-  child.stderr?.on('data', (chunk: Buffer) => {
-    said = (said + chunk.toString()).slice(-SAID_CHARACTERS_MAX);
-  });
-  try {
-    return await outputOf(child, what);
-  } catch (error) {
-    throw new Error(`${messageOf(error)}: ${said.trim()}`, { cause: error });
-  }
-}
-
-/** What a process prints until its end. @throws {Error} as `closed`. */
-export async function outputOf(
-  child: ChildProcess,
-  what: string,
-  codes?: readonly number[],
-): Promise<string> {
-  const chunks: Buffer[] = [];
-  child.stdout?.on('data', (chunk: Buffer) => chunks.push(chunk));
-  await closed(child, what, codes);
-  return Buffer.concat(chunks).toString();
-}
-
-/**
- * Waits until a process has ended and all that it printed has come. @throws {Error} unless with one
- * of the codes.
- */
-export async function closed(
-  child: ChildProcess,
-  what: string,
-  codes: readonly number[] = [0],
-): Promise<void> {
-  const [code, signal] = (await once(child, 'close')) as [number | null, string | null];
-  if (code === null || !codes.includes(code)) {
-    throw new Error(`${what} ended with ${signal ?? `exit code ${code}`}`);
-  }
 }
 
 /** Waits for something to come about. @throws {Error} */

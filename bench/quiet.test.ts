@@ -20,14 +20,14 @@ function machineWith(busyPercent = 0) {
     sync: () => Promise.resolve(),
   });
   /** Runs a leg whose attempts lose these percentages. @returns the one that counts, from 1. */
-  const run = (stolen: readonly number[], { legMs = 1000, idlePercent = 0 } = {}) => {
+  const run = (stolen: readonly number[], { legMs = 1000 } = {}) => {
     let count = 0;
     const leg = (): Promise<number> => {
       pass(legMs, 0, (stolen[count] ?? 0) / 100);
       count += 1;
       return Promise.resolve(count);
     };
-    return quiet.run('a leg', leg, idlePercent);
+    return quiet.run('a leg', leg);
   };
   return { run, summary: () => quiet.summary().join(' ') };
 }
@@ -51,9 +51,8 @@ test('the repeats of a run have a limit', async () => {
   expect(await run([30, 0])).toBe(1);
 });
 
-test("a busy machine is named, unless the leg's own idle cluster explains it", async () => {
+test('reports a busy machine', async () => {
   const { run, summary } = machineWith(40);
-  await run([], { idlePercent: 25 });
   await run([]);
-  expect(summary()).toContain('NOT quiet for 1 of 2 runs');
+  expect(summary()).toContain('NOT quiet for 1 of 1 runs');
 });

@@ -10,7 +10,7 @@ import { spreadOf } from './stats.ts';
 
 const SYNC_MS_MAX = 60_000;
 const LOOK_MS = 250;
-/** Of one core. It leaves room for the clusters that are idle, and for ticks of 10 ms. */
+/** Of one core. It leaves room for ticks of 10 ms. */
 const QUIET_PERCENT_MAX = 25;
 const WAIT_MS_MAX = 4000;
 /** Of all legs together: a machine that is never quiet does not make the run much longer. */
@@ -57,7 +57,7 @@ const LINUX: Machine = {
 
 /** Of an attempt. */
 interface Disturbance {
-  /** Before it, in percent of one core, without what its own idle cluster may take. */
+  /** Before it, in percent of one core. */
   readonly busy: number;
   /** During it, in percent of all processors. */
   readonly stolen: number;
@@ -81,15 +81,14 @@ export class QuietMachine {
   }
 
   /**
-   * @param idlePercent - What the leg's own cluster takes of a core while it is idle.
    * @returns the result of the attempt from which the host took least, whatever that result is.
    */
-  async run<Result>(what: string, leg: () => Promise<Result>, idlePercent = 0): Promise<Result> {
-    let best = await this.#attempt(leg, idlePercent);
+  async run<Result>(what: string, leg: () => Promise<Result>): Promise<Result> {
+    let best = await this.#attempt(leg);
     for (let count = 1; count < ATTEMPTS_MAX && this.#wantsRepeat(best); count += 1) {
       this.#say(`${what}: the host took ${best.stolen.toFixed(0)} % of the processors; repeating`);
       const startMs = this.#machine.nowMs();
-      const attempt = await this.#attempt(leg, idlePercent);
+      const attempt = await this.#attempt(leg);
       this.#repeatedMs += this.#machine.nowMs() - startMs;
       this.#repeatsCount += 1;
       if (attempt.stolen < best.stolen) best = attempt;
@@ -123,22 +122,21 @@ export class QuietMachine {
 
   async #attempt<Result>(
     leg: () => Promise<Result>,
-    idlePercent: number,
   ): Promise<Attempt<Result>> {
     await this.#machine.sync();
-    const busy = await this.#wait(idlePercent);
+    const busy = await this.#wait();
     const before = this.#machine.ticks();
     const result = await leg();
     return { result, busy, stolen: 100 * shareOf('stolen', before, this.#machine.ticks()) };
   }
 
-  async #wait(idlePercent: number): Promise<number> {
+  async #wait(): Promise<number> {
     const endMs = Math.min(this.#waitedMs + WAIT_MS_MAX, ALL_WAITS_MS_MAX);
     while (true) {
       const before = this.#machine.ticks();
       await this.#machine.sleep(LOOK_MS);
       const busyShare = 1 - shareOf('idle', before, this.#machine.ticks());
-      const busy = 100 * os.cpus().length * busyShare - idlePercent;
+      const busy = 100 * os.cpus().length * busyShare;
       if (busy <= QUIET_PERCENT_MAX || this.#waitedMs >= endMs) return busy;
       this.#waitedMs += LOOK_MS;
     }

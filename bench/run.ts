@@ -1,5 +1,4 @@
 /** Runs items and judges what comes out. */
-import { Unavailable } from './peers/fetch.ts';
 import { percentile, shortNumber, spreadOf } from './stats.ts';
 import type { Spread } from './stats.ts';
 import type {
@@ -13,6 +12,7 @@ import type {
   Sample,
   Subject,
 } from './types.ts';
+import { Unavailable } from './types.ts';
 
 /** One side of a comparison over all rounds. All but the rate are the medians of the rounds'. */
 export interface Side {
@@ -32,19 +32,14 @@ export interface ComparisonResult {
   readonly subject: Side;
   /** Of the two legs of each round. */
   readonly ratio: Spread;
-  /** The same of the latencies, where both sides have them: less is better. */
-  readonly p50Ratio: Spread | null;
-  readonly p99Ratio: Spread | null;
   /** Of the rates for each second of processor time, where both sides are this process. */
   readonly processorRatio: number | null;
   readonly target: string;
   /** null where there is no target. */
   readonly isMet: boolean | null;
-  /** The floor in Walrus's place, in the same rounds. Only in a contest that has one. */
-  readonly floor?: ComparisonResult;
 }
 
-export interface ContestResult extends Pick<Contest, 'name' | 'title' | 'figure' | 'differences'> {
+export interface ContestResult extends Pick<Contest, 'name' | 'title'> {
   /** One for each peer that could be had. */
   readonly comparisons: readonly ComparisonResult[];
 }
@@ -61,9 +56,6 @@ export interface MeasurementResult {
 
 type Leg = (context: BenchContext) => Promise<Sample>;
 
-/** A leg that does not count lasts at most this long. */
-const WARM_UP_SECONDS_MAX = 2;
-
 /** Runs both sides by turns, the one that comes first changing with every round. */
 export async function compare(item: Comparison, context: BenchContext): Promise<ComparisonResult> {
   const legs: Leg[] = [(each) => item.baseline(each), (each) => item.subject(each)];
@@ -73,35 +65,24 @@ export async function compare(item: Comparison, context: BenchContext): Promise<
 
 /** Runs Walrus and the peers that can be had by turns, each leg on a quiet machine. */
 export async function contest(item: Contest, context: BenchContext): Promise<ContestResult> {
-  const { name, title, figure, differences } = item;
+  const { name, title } = item;
   const peers = await availablePeers(item, context);
-  if (peers.length === 0) return { name, title, figure, differences: [], comparisons: [] };
+  if (peers.length === 0) return { name, title, comparisons: [] };
   const sides: (readonly [string, Leg])[] = [
     ...peers.map(
       (peer) => [peer.baselineName, (each: BenchContext) => peer.baseline(each)] as const,
     ),
     ['Walrus', (each) => item.subject(each)],
   ];
-  if (item.hasWarmUp) {
-    const seconds = Math.min(context.seconds, WARM_UP_SECONDS_MAX);
-    for (const [, leg] of sides) await leg({ ...context, seconds });
-  }
   const legs = sides.map(([side, leg]) => async (): Promise<Sample> => {
     const sample = await context.quietly(name, side, () => leg(context));
-    context.say(`${name}, ${side}: ${showSample(sample, item.unit)}`);
+    context.say(`${name}, ${side}: ${shortNumber(sample.rate)} ${item.unit}`);
     return sample;
   });
-  const rounds = context.rounds * (item.roundsFactor ?? 1);
-  const samples = await byTurns(name, legs, { ...context, rounds });
+  const samples = await byTurns(name, legs, context);
   const subjects = samples.at(-1) ?? [];
-  const floors = samples[peers.findIndex((peer) => peer.isFloor === true)];
-  const comparisons = peers.map((peer, i) => {
-    const baselines = samples[i] ?? [];
-    const result = resultOf(item, peer, subjects, baselines);
-    if (floors === undefined || peer.isFloor === true) return result;
-    return { ...result, floor: resultOf(item, peer, floors, baselines) };
-  });
-  return { name, title, figure, differences, comparisons };
+  const comparisons = peers.map((peer, i) => resultOf(item, peer, subjects, samples[i] ?? []));
+  return { name, title, comparisons };
 }
 
 async function availablePeers(item: Contest, context: BenchContext): Promise<Peer[]> {
@@ -116,11 +97,6 @@ async function availablePeers(item: Contest, context: BenchContext): Promise<Pee
     }
   }
   return peers;
-}
-
-function showSample({ rate, p50Ms = NaN, p99Ms = NaN }: Sample, unit: string): string {
-  const latencies = `, p50 ${shortNumber(p50Ms)} ms, p99 ${shortNumber(p99Ms)} ms`;
-  return `${shortNumber(rate)} ${unit}${Number.isNaN(p50Ms) ? '' : latencies}`;
 }
 
 /** @returns the samples of each leg. Every other round has the opposite order. */
@@ -145,20 +121,10 @@ function resultOf(
   subjects: readonly Sample[],
   baselines: readonly Sample[],
 ): ComparisonResult {
-  const ratiosOf = (figure: Contest['figure']): number[] =>
-    subjects.map((sample, i) => (sample[figure] ?? NaN) / (baselines[i]?.[figure] ?? NaN));
-  const latencyRatio = (figure: Contest['figure']): Spread | null =>
-    ratiosOf(figure).some(Number.isNaN) ? null : spreadOf(ratiosOf(figure));
+  const ratios = subjects.map(({ rate }, i) => rate / (baselines[i]?.rate ?? NaN));
   const subject = sideOf(subjects);
   const baseline = sideOf(baselines);
-  const figures = {
-    unit,
-    baseline,
-    subject,
-    ratio: spreadOf(ratiosOf('rate')),
-    p50Ratio: latencyRatio('p50Ms'),
-    p99Ratio: latencyRatio('p99Ms'),
-  };
+  const figures = { unit, baseline, subject, ratio: spreadOf(ratios) };
   return {
     kind: 'comparison',
     name,
@@ -187,44 +153,14 @@ function sideOf(samples: readonly Sample[]): Side {
 }
 
 function judge(
-  item: Baseline,
-  figures: Pick<ComparisonResult, 'unit' | 'subject' | 'ratio' | 'p50Ratio' | 'p99Ratio'>,
-): { readonly target: string; readonly isMet: boolean | null } {
-  const { unit, subject, ratio, p50Ratio, p99Ratio } = figures;
-  const part = (
-    target: number | undefined,
-    text: (target: number) => string,
-    isMet: (target: number) => boolean,
-  ): { readonly text: string; readonly isMet: boolean }[] =>
-    target === undefined ? [] : [{ text: text(target), isMet: isMet(target) }];
-  const parts = [
-    ...part(
-      item.targetRatio,
-      (min) => `ratio ${min}`,
-      (min) => ratio.median >= min,
-    ),
-    ...part(
-      item.targetRate,
-      (min) => `${min} ${unit}`,
-      (min) => subject.rate.median >= min,
-    ),
-    ...part(
-      item.targetP50Ratio,
-      (max) => `p50 ratio at most ${max}`,
-      (max) => p50Ratio !== null && p50Ratio.median <= max,
-    ),
-    ...part(
-      item.targetP99Ratio,
-      (max) => `p99 ratio below ${max}`,
-      (max) => p99Ratio !== null && p99Ratio.median < max,
-    ),
-  ];
-  if (parts.length === 0) return { target: '', isMet: null };
-  const isEither = item.isEither === true;
-  return {
-    target: parts.map(({ text }) => text).join(isEither ? ' or ' : ' and '),
-    isMet: isEither ? parts.some(({ isMet }) => isMet) : parts.every(({ isMet }) => isMet),
-  };
+  { targetRatio, targetRate }: Baseline,
+  { unit, subject, ratio }: Pick<ComparisonResult, 'unit' | 'subject' | 'ratio'>,
+): Pick<ComparisonResult, 'target' | 'isMet'> {
+  const targets: string[] = [];
+  if (targetRatio !== undefined) targets.push(`ratio ${targetRatio}`);
+  if (targetRate !== undefined) targets.push(`${targetRate} ${unit}`);
+  const isMet = ratio.median >= (targetRatio ?? 0) && subject.rate.median >= (targetRate ?? 0);
+  return { target: targets.join(' and '), isMet: targets.length === 0 ? null : isMet };
 }
 
 /** Measures something by itself; a limit holds for every value. */

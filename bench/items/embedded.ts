@@ -96,12 +96,6 @@ function appendBatched(context: BenchContext, values: readonly Uint8Array[]): Pr
   return withStore(context, 'none', (store) => appendTo(store.topic('bench'), context, values));
 }
 
-/** Appends records of one size without syncs; the rate counts them. */
-export async function appendUnsynced(context: BenchContext, recordBytes: number): Promise<Sample> {
-  const { count, ms } = await appendBatched(context, valuesOf(recordBytes, recordBytes));
-  return { rate: (1000 * count) / ms };
-}
-
 /**
  * Appends into blocks that a deleted topic has left: what a store does that keeps a bounded log.
  */
@@ -160,7 +154,7 @@ function batchedCount(): Comparison {
 }
 
 /** Callers that each await every append of 100 B. */
-export function appendDurably(context: BenchContext, callers: number): Promise<Sample> {
+function appendDurably(context: BenchContext, callers: number): Promise<Sample> {
   const value = new Uint8Array(SMALL_BYTES).fill(7);
   return withStore(context, 'always', async (store) => {
     const topic = store.topic('bench');

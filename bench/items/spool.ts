@@ -1,24 +1,25 @@
 /** The embedded engine beside RocksDB and SQLite, on space that has been used before. */
 import fs from 'node:fs';
 import path from 'node:path';
-import { Unavailable, problemOf } from '../peers/fetch.ts';
-import { quietOutputOf, startProgram } from '../processes.ts';
+import { messageOf } from '../../base/errors.ts';
+import { run } from '../../scripts/tools/commands.ts';
 import { BUFFER_BYTES } from '../rawDisk.ts';
 import { openSqlite } from '../spool/sqlite.ts';
 import { openWalrus } from '../spool/walrus.ts';
 import { MEAN_BYTES, SPACE_BYTES, measureWork, type Work } from '../spool/work.ts';
 import type { BenchContext, Contest, Peer, Sample } from '../types.ts';
+import { Unavailable } from '../types.ts';
 
 const DRIVER_SOURCE = path.resolve(import.meta.dirname, '../spool/rocksDb.cc');
 const DRIVER_MS_MAX = 300_000;
 
 type Leg = (context: BenchContext) => Promise<Sample>;
 
-function inFolder(run: (folder: string, context: BenchContext) => Promise<Sample> | Sample): Leg {
+function inFolder(leg: (folder: string, context: BenchContext) => Promise<Sample> | Sample): Leg {
   return async (context) => {
     const folder = fs.mkdtempSync(path.join(context.directory, 'spool-'));
     try {
-      return await run(folder, context);
+      return await leg(folder, context);
     } finally {
       fs.rmSync(folder, { recursive: true });
     }
@@ -40,25 +41,29 @@ function sqlite(work: Work): Peer {
   };
 }
 
-function driverOf({ directory }: BenchContext): string {
+/** Compiles the driver, once for each run. @throws {Unavailable} */
+async function buildDriver({ directory }: BenchContext): Promise<string> {
   const driver = path.join(directory, 'rocksDb');
   if (fs.existsSync(driver)) return driver;
-  const problem = problemOf(['c++', '-O2', '-std=c++20', DRIVER_SOURCE, '-o', driver, '-lrocksdb']);
-  if (problem === null) return driver;
-  throw new Unavailable(`RocksDB needs a C++ compiler and, on Debian, librocksdb-dev: ${problem}`);
+  try {
+    const args = ['-O2', '-std=c++20', DRIVER_SOURCE, '-o', driver, '-lrocksdb'];
+    await run('c++', args, { timeoutMs: DRIVER_MS_MAX });
+    return driver;
+  } catch (error) {
+    const needs = 'RocksDB needs a C++ compiler and, on Debian, librocksdb-dev';
+    throw new Unavailable(`${needs}: ${messageOf(error)}`);
+  }
 }
 
 function rocksDb(writers: number, targetRatio: number): Peer {
   return {
     baselineName: 'RocksDB',
     targetRatio,
-    prepare: (context) => Promise.resolve(context).then(driverOf),
+    prepare: buildDriver,
     baseline: inFolder(async (folder, context) => {
-      const command = [driverOf(context), folder, SPACE_BYTES, context.seconds, writers].map(
-        String,
-      );
-      const child = startProgram(command, ['ignore', 'pipe', 'pipe'], DRIVER_MS_MAX);
-      return { rate: Number(await quietOutputOf(child, 'RocksDB')) };
+      const driver = await buildDriver(context);
+      const args = [folder, SPACE_BYTES, context.seconds, writers].map(String);
+      return { rate: Number(await run(driver, args, { timeoutMs: DRIVER_MS_MAX })) };
     }),
   };
 }
@@ -87,10 +92,6 @@ function contest(work: Work, title: string, peers: readonly Peer[]): Contest {
     name: `spool-${work}`,
     title: `embedded, ${title}`,
     unit: 'records/s',
-    figure: 'rate',
-    hasWarmUp: false, // each leg first fills its space
-    isAlone: true,
-    differences: [],
     subject: legOf(openWalrus, work),
     peers,
   };
