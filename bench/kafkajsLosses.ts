@@ -7,12 +7,13 @@ import os from 'node:os';
 import path from 'node:path';
 import process from 'node:process';
 import { setTimeout as delay } from 'node:timers/promises';
-import { Cluster } from '../e2e/launcher/cluster.ts';
+import { assertDefined } from '../base/assert.ts';
 import { ClientProcess } from '../e2e/kafka/clientProcess.ts';
 import { install } from '../e2e/kafka/install.ts';
+import { Cluster } from '../e2e/launcher/cluster.ts';
 import { cacheRoot } from '../scripts/tools/cache.ts';
-import { KAFKA_CACHED, KafkaBrokers } from './kafkaBrokers.ts';
-import { waitFor } from './processes.ts';
+import { waitFor } from '../scripts/tools/wait.ts';
+import { startBrokers } from './kafkaBrokers.ts';
 
 const ROOT = path.resolve(import.meta.dirname, '..');
 const NODES = 3;
@@ -30,8 +31,7 @@ interface Servers {
 }
 
 async function startWalrus(directory: string): Promise<Servers> {
-  const command = [path.join(ROOT, 'cli/walrus.mjs'), 'node'];
-  const cluster = await Cluster.start({ nodesCount: NODES, directory, command, settings: [] });
+  const cluster = await Cluster.start({ nodesCount: NODES, directory });
   const restart = async (index: number): Promise<void> => {
     const node = cluster.nodes[index];
     if (node === undefined) throw new Error(`there is no node ${index + 1}`);
@@ -43,17 +43,17 @@ async function startWalrus(directory: string): Promise<Servers> {
 }
 
 async function startKafka(directory: string): Promise<Servers> {
-  const brokers = await KafkaBrokers.start(path.join(directory, 'brokers'), NODES);
-  const { addresses, driver } = brokers;
+  const { cluster, driver, remove } = await startBrokers(path.join(directory, 'brokers'), NODES);
+  const { addresses, brokers } = cluster;
   const restart = async (index: number): Promise<void> => {
-    await brokers.restart(index);
+    await assertDefined(brokers[index], 'The broker exists').restart();
     await waitFor('all replicas are in sync', WAIT_MS_MAX, async () => {
       await delay(ASK_EVERY_MS);
       const lacking = ['--describe', '--under-replicated-partitions'];
       return !(await driver.tool('TopicCommand', addresses, lacking)).includes('Partition:');
     });
   };
-  return { addresses, topicSettings: KAFKA_CACHED.settings, restart, end: () => brokers.end() };
+  return { addresses, topicSettings: ['min.insync.replicas=2'], restart, end: remove };
 }
 
 interface Trial {

@@ -1,13 +1,11 @@
-/** Child processes: started, ended, asked what they cost. */
+/** Starts load generators, and measures what processes use. */
 import { spawn } from 'node:child_process';
 import type { ChildProcess, StdioOptions } from 'node:child_process';
 import { once } from 'node:events';
 import fs from 'node:fs';
 import path from 'node:path';
-import process from 'node:process';
-import { setTimeout as delay } from 'node:timers/promises';
+import { ServerProcess } from '../e2e/launcher/serverProcess.ts';
 
-const ROOT = path.resolve(import.meta.dirname, '..');
 /** How the kernel counts processor time: ticks of 10 ms. */
 const TICK_MS = 10;
 /**
@@ -15,53 +13,22 @@ const TICK_MS = 10;
  */
 const USER_TICKS_AT = 11;
 const KERNEL_TICKS_AT = 12;
-const LOOK_EVERY_MS = 5;
 
-/** What still runs, and the signal that ends it when the benchmark is interrupted. */
-const running = new Map<ChildProcess, NodeJS.Signals>();
+const running = new Set<ChildProcess>();
 
-/** Which checkout a program comes from, and the flags of Node.js. */
-export interface Runtime {
-  readonly root?: string;
-  readonly flags?: readonly string[];
-}
-
-/** Starts a program of this project. Settings in the environment do not reach it. */
-export function startNode(
-  script: string,
-  args: readonly string[],
-  stdio: StdioOptions,
-  { root = ROOT, flags = [] }: Runtime = {},
-): ChildProcess {
-  const env = Object.entries(process.env).filter(([name]) => !name.startsWith('WALRUS_'));
-  const child = spawn(process.execPath, [...flags, path.join(root, script), ...args], {
-    stdio,
-    env: Object.fromEntries(env),
-  });
-  return watched(child, 'SIGTERM');
-}
-
-/**
- * Starts a program of the machine.
- * @param timeoutMs - When it is killed; without it, whoever starts it ends it.
- */
+/** Starts a program that generates load. The caller ends it. */
 export function startProgram(
   [program = '', ...args]: readonly string[],
   stdio: StdioOptions,
-  timeoutMs?: number,
 ): ChildProcess {
-  const child = spawn(program, args, { stdio, timeout: timeoutMs, killSignal: 'SIGKILL' });
-  return watched(child, 'SIGKILL');
-}
-
-function watched(child: ChildProcess, signal: NodeJS.Signals): ChildProcess {
-  running.set(child, signal);
+  const child = spawn(program, args, { stdio });
+  running.add(child);
   child.once('close', () => running.delete(child));
   return child;
 }
 
 /** Whether a process has ended. */
-export function hasEnded({ exitCode, signalCode }: ChildProcess): boolean {
+function hasEnded({ exitCode, signalCode }: ChildProcess): boolean {
   return exitCode !== null || signalCode !== null;
 }
 
@@ -74,20 +41,8 @@ export async function kill(child: ChildProcess): Promise<void> {
 
 /** Ends all programs that still run: the benchmark was interrupted. */
 export function stopAll(): void {
-  for (const [child, signal] of running) child.kill(signal);
-}
-
-/** Waits for something to come about. @throws {Error} */
-export async function waitFor(
-  what: string,
-  deadlineMs: number,
-  condition: () => Promise<boolean>,
-): Promise<void> {
-  const endMs = performance.now() + deadlineMs;
-  while (!(await condition())) {
-    if (performance.now() > endMs) throw new Error(`not within ${deadlineMs} ms: ${what}`);
-    await delay(LOOK_EVERY_MS);
-  }
+  for (const child of running) child.kill('SIGKILL');
+  void ServerProcess.killAll();
 }
 
 /** The processor time that a process has used so far. */

@@ -55,4 +55,7 @@ test('reports a busy machine', async () => {
   const { run, summary } = machineWith(40);
   await run([]);
   expect(summary()).toContain('NOT quiet for 1 of 1 runs');
+  const calm = machineWith(15);
+  await calm.run([]);
+  expect(calm.summary()).not.toContain('NOT quiet');
 });

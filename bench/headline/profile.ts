@@ -3,7 +3,7 @@ import fs from 'node:fs';
 import type { Profiler } from 'node:inspector';
 import path from 'node:path';
 import process from 'node:process';
-import { waitFor } from '../processes.ts';
+import { waitFor } from '../../scripts/tools/wait.ts';
 
 const WRITTEN_MS_MAX = 60_000;
 const SUMMARY_LINES = 60;

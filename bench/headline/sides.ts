@@ -2,10 +2,11 @@
 import { spawnSync } from 'node:child_process';
 import fs from 'node:fs';
 import path from 'node:path';
+import { assertDefined } from '../../base/assert.ts';
 import { makeCertificate, writeCertificate } from '../../base/testing/certificates.ts';
+import { Cluster } from '../../e2e/launcher/cluster.ts';
 import { RELEASES } from '../../e2e/upgrade/released.ts';
-import { Cluster } from '../cluster.ts';
-import { KafkaBrokers } from '../kafkaBrokers.ts';
+import { startBrokers } from '../kafkaBrokers.ts';
 import { KAFKA_NAME } from '../kafkaDriver.ts';
 import { sideName } from './options.ts';
 import type { HeadlineOptions, Setup } from './options.ts';
@@ -60,9 +61,11 @@ export async function startWalrus(
     caFile,
   ];
   const args = [...(setup.hasTls ? tlsArgs : []), ...(other === null ? nodeArgs : [])];
-  const cluster = await Cluster.start(directory, setup.nodeCount, args, {
-    tls: setup.hasTls && { caFile },
-    runtime: { root, flags },
+  const cluster = await Cluster.start({
+    directory,
+    nodesCount: setup.nodeCount,
+    command: [...flags, path.join(root, 'cli/walrus.mjs'), 'node'],
+    settings: args,
   });
   const profileName = sideName(path.basename(root), setup).replaceAll(/\W+/g, '-');
   return {
@@ -70,11 +73,11 @@ export async function startWalrus(
     directory,
     addresses: cluster.addresses,
     caFile: setup.hasTls ? caFile : null,
-    pids: cluster.ids.map((id) => cluster.pidOf(id)),
+    pids: cluster.pids,
     profilePrefix: profileDir === null ? null : path.join(profileDir, profileName),
     // The node that created the cluster usually leads the metadata too, which is the worse case.
-    killNode: () => cluster.kill(1),
-    end: () => cluster.end(),
+    killNode: () => assertDefined(cluster.nodes[0], 'The cluster has a node').kill(),
+    end: () => cluster.remove(),
   };
 }
 
@@ -90,16 +93,16 @@ export async function startKafka(directory: string, setup: Setup): Promise<Side>
     'ssl.truststore.type=PEM',
     `ssl.truststore.location=${caFile}`,
   ];
-  const brokers = await KafkaBrokers.start(directory, setup.nodeCount, setup.hasTls ? tls : []);
+  const { cluster, remove } = await startBrokers(directory, setup.nodeCount, setup.hasTls ? tls : []);
   return {
     name: sideName(KAFKA_NAME, setup),
     directory,
-    addresses: brokers.addresses,
+    addresses: cluster.addresses,
     caFile: setup.hasTls ? caFile : null,
-    pids: brokers.pids,
+    pids: cluster.pids,
     profilePrefix: null,
     killNode: null,
-    end: () => brokers.end(),
+    end: remove,
   };
 }
 

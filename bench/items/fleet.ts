@@ -3,12 +3,12 @@ import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import path from 'node:path';
 import { Wire } from '../../e2e/kafka/wire.ts';
-import { pause } from '../../scripts/tools/wait.ts';
-import { Cluster } from '../cluster.ts';
+import { Cluster } from '../../e2e/launcher/cluster.ts';
+import { pause, waitFor } from '../../scripts/tools/wait.ts';
 import type { Crowd } from '../fleet/crowdMain.ts';
 import { BULK_BYTES, fetchOf, produceOf } from '../fleet/requests.ts';
-import { KafkaBrokers } from '../kafkaBrokers.ts';
-import { kill, residentMebibytes, startNode, waitFor } from '../processes.ts';
+import { startBrokers } from '../kafkaBrokers.ts';
+import { kill, residentMebibytes, startProgram } from '../processes.ts';
 import type { BenchContext, Figure, Measurement } from '../types.ts';
 
 /** The last has ten times as many writers as keep the servers busy. */
@@ -17,6 +17,7 @@ const LOADS = [
   ['backfill', 20],
   ['backfill', 200],
 ] as const;
+const CROWD_MAIN = path.resolve(import.meta.dirname, '../fleet/crowdMain.ts');
 const WARM_UP_MS = 3000;
 const MEASURED_MS = 6000;
 const BYSTANDER_EVERY_MS = 50;
@@ -89,9 +90,8 @@ async function doneBytesOf(crowd: ChildProcess): Promise<number> {
 }
 
 async function beside(crowd: Crowd, wire: Wire, small: Topic): Promise<Figure[]> {
-  const child = startNode(
-    'bench/fleet/crowdMain.ts',
-    [JSON.stringify(crowd)],
+  const child = startProgram(
+    [process.execPath, CROWD_MAIN, JSON.stringify(crowd)],
     ['ignore', 'ignore', 'inherit', 'ipc'],
   );
   try {
@@ -143,9 +143,8 @@ export const FLEET_ITEMS: readonly Measurement[] = [
     name: 'fleet-walrus',
     title: 'hundreds of greedy clients beside a small one',
     async measure({ directory }: BenchContext): Promise<Figure[]> {
-      const cluster = await Cluster.start(path.join(directory, 'fleet'), 3);
-      const pids = cluster.ids.map((id) => cluster.pidOf(id));
-      return await measureOn(cluster.addresses, pids).finally(() => cluster.end());
+      const cluster = await Cluster.start({ directory: path.join(directory, 'fleet'), nodesCount: 3 });
+      return await measureOn(cluster.addresses, cluster.pids).finally(() => cluster.remove());
     },
   },
   {
@@ -153,8 +152,8 @@ export const FLEET_ITEMS: readonly Measurement[] = [
     name: 'fleet-kafka',
     title: 'the same on Kafka, which does not sync',
     async measure({ directory }: BenchContext): Promise<Figure[]> {
-      const brokers = await KafkaBrokers.start(path.join(directory, 'fleet'), 3);
-      return await measureOn(brokers.addresses, brokers.pids).finally(() => brokers.end());
+      const { cluster, remove } = await startBrokers(path.join(directory, 'fleet'), 3);
+      return await measureOn(cluster.addresses, cluster.pids).finally(remove);
     },
   },
 ];

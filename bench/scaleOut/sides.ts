@@ -2,12 +2,14 @@
 import fs from 'node:fs';
 import path from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { Cluster } from '../cluster.ts';
-import { KafkaBrokers } from '../kafkaBrokers.ts';
+import { Cluster } from '../../e2e/launcher/cluster.ts';
+import { placeOnLoopback } from '../../e2e/launcher/kafkaCluster.ts';
+import { waitFor } from '../../scripts/tools/wait.ts';
+import { startBrokers } from '../kafkaBrokers.ts';
 import { KAFKA_NAME } from '../kafkaDriver.ts';
-import { waitFor } from '../processes.ts';
 import { NODES_AFTER, NODES_BEFORE } from './timeline.ts';
 
+const NODES_ADDED = NODES_AFTER - NODES_BEFORE;
 const REASSIGN_MS_MAX = 600_000;
 const POLL_MS = 2000;
 
@@ -21,33 +23,35 @@ export interface Side {
 }
 
 export async function startWalrus(directory: string): Promise<Side> {
-  const cluster = await Cluster.start(directory, NODES_BEFORE);
+  const cluster = await Cluster.start({ directory, nodesCount: NODES_BEFORE, spareCount: NODES_ADDED });
   return {
     name: 'Walrus',
-    addresses: cluster.addresses,
-    listPids: () => cluster.ids.map((id) => cluster.pidOf(id)),
-    grow: () => cluster.addNodes(NODES_AFTER - NODES_BEFORE),
-    end: () => cluster.end(),
+    addresses: cluster.nodes.map(({ clientAddress }) => clientAddress),
+    listPids: () => cluster.pids,
+    async grow() {
+      await Promise.all(Array.from({ length: NODES_ADDED }, () => cluster.admitSpare()));
+    },
+    end: () => cluster.remove(),
   };
 }
 
 export async function startKafka(directory: string): Promise<Side> {
-  const brokers = await KafkaBrokers.start(directory, NODES_BEFORE);
+  const { cluster, driver, remove } = await startBrokers(directory, NODES_BEFORE);
   const reassign = (args: readonly string[], json: string): Promise<string> => {
     const file = path.join(directory, 'reassignment.json');
     fs.writeFileSync(file, json);
-    return brokers.driver.tool('reassign.ReassignPartitionsCommand', brokers.addresses, [
+    return driver.tool('reassign.ReassignPartitionsCommand', cluster.addresses, [
       ...args,
       file,
     ]);
   };
   return {
     name: KAFKA_NAME,
-    addresses: brokers.addresses,
-    listPids: () => brokers.pids,
+    addresses: cluster.addresses,
+    listPids: () => cluster.pids,
     async grow(topics) {
-      await brokers.addBrokers(NODES_AFTER - NODES_BEFORE);
-      const ids = brokers.addresses.map((_, index) => index + 1).join();
+      await cluster.addBrokers(await placeOnLoopback(NODES_ADDED, ['PLAINTEXT']));
+      const ids = cluster.addresses.map((_, index) => index + 1).join();
       const proposal = await reassign(
         ['--generate', '--broker-list', ids, '--topics-to-move-json-file'],
         JSON.stringify({ version: 1, topics: topics.map((topic) => ({ topic })) }),
@@ -64,8 +68,8 @@ export async function startKafka(directory: string): Promise<Side> {
       });
       // Kafka would do this itself within five minutes.
       const election = ['--election-type', 'preferred', '--all-topic-partitions'];
-      await brokers.driver.tool('LeaderElectionCommand', brokers.addresses, election);
+      await driver.tool('LeaderElectionCommand', cluster.addresses, election);
     },
-    end: () => brokers.end(),
+    end: remove,
   };
 }

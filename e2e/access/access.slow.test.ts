@@ -6,9 +6,9 @@ import path from 'node:path';
 import { makeCertificate, writeCertificate } from '../../base/testing/certificates.ts';
 import { connect, connectText } from '../../client/index.ts';
 import { TestIssuer } from '../../node/io/oidc/testing/testIssuer.ts';
-import { loneNode } from '../launcher/loneNode.ts';
 import { waitFor } from '../../scripts/tools/wait.ts';
 import { walrus } from '../cli/walrus.ts';
+import { createNode } from '../launcher/nodeProcess.ts';
 
 const TEST_MS_MAX = 120_000;
 const WAIT_MS_MAX = 60_000;
@@ -43,7 +43,7 @@ test(
     const tls = ['--client-tls', 'optional', '--tls-client-certificates', 'optional'];
     const files = ['--tls-cert-file', certFile, '--tls-key-file', keyFile, '--tls-ca-file', caFile];
 
-    const node = await loneNode(directory);
+    const node = await createNode(directory);
     cleanups.push(() => node.kill());
     const address = node.clientAddress;
     const start = async (...settings: readonly string[]): Promise<void> => {

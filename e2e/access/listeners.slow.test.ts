@@ -12,8 +12,8 @@ import { freePorts } from '../../base/testing/ports.ts';
 import { connect, connectText } from '../../client/index.ts';
 import { API_PATH } from '../../protocol/http/common.ts';
 import { waitFor } from '../../scripts/tools/wait.ts';
-import { loneNode } from '../launcher/loneNode.ts';
 import type { NodeProcess } from '../launcher/nodeProcess.ts';
+import { createNode } from '../launcher/nodeProcess.ts';
 import { walrus } from '../cli/walrus.ts';
 import { Wire } from '../kafka/wire.ts';
 
@@ -50,7 +50,7 @@ async function run(line: string, as = ADMIN, address = mtls): Promise<string> {
 
 beforeAll(async () => {
   fs.writeFileSync(secret, 'right');
-  node = await loneNode(directory);
+  node = await createNode(directory);
   const ports = await freePorts(2);
   [mtls = '', mesh = ''] = ports.map((port) => `127.0.0.1:${port}`);
   const flags = [

@@ -11,8 +11,8 @@ import path from 'node:path';
 import { effort } from '../../base/testing/effort.ts';
 import { Cluster } from '../launcher/cluster.ts';
 import { walrus } from '../cli/walrus.ts';
+import { WALRUS } from '../launcher/nodeProcess.ts';
 
-const WALRUS = path.resolve(__dirname, '..', '..', 'cli', 'walrus.mjs');
 const TEST_MS_MAX = 120_000;
 const MIB = 1024 * 1024;
 
@@ -21,8 +21,7 @@ let cluster: Cluster;
 
 beforeAll(async () => {
   directory = fs.mkdtempSync(path.join(os.tmpdir(), 'walrus-bad-'));
-  const command = [WALRUS, 'node'];
-  cluster = await Cluster.start({ nodesCount: 3, directory, command, settings: [] });
+  cluster = await Cluster.start({ nodesCount: 3, directory });
   await cluster.createTopic('t');
 }, TEST_MS_MAX);
 

@@ -1,7 +1,4 @@
-import { afterAll, afterEach, describe, expect, test } from '@jest/globals';
-import fs from 'node:fs';
-import os from 'node:os';
-import path from 'node:path';
+import { describe, expect, test } from '@jest/globals';
 import { SeededRandom } from '../../base/system/random.ts';
 import { offset } from '../../base/units.ts';
 import { checkCursor } from './cursorCheck.ts';
@@ -10,16 +7,13 @@ import { distributionOf } from '../load/distribution.ts';
 import { Ledger } from '../load/ledger.ts';
 import { LogCheck, TROUBLES } from '../load/logCheck.ts';
 import type { Trouble } from '../load/logCheck.ts';
-import { NodeProcess } from '../launcher/nodeProcess.ts';
 import { parseOptions } from './options.ts';
 import { EXTRAS, SHORT_KINDS, extrasOf, planFaults } from './plan.ts';
 import type { Extra } from './plan.ts';
-import { freePorts } from '../../base/testing/ports.ts';
 import { decodeRecord, encodeRecord } from '../load/record.ts';
 import { makeReport, showReport } from './report.ts';
 import { RetainedReader } from './retained.ts';
 import type { RunResult } from './report.ts';
-import { waitFor } from '../../scripts/tools/wait.ts';
 
 const SIZE = 40;
 
@@ -302,73 +296,4 @@ test('parseOptions() reads, has defaults, and says what is wrong', () => {
   });
   expect(parseOptions(['--with', 'rain'], 0)).toContain('not "rain"');
   expect(parseOptions(['--what'], 0)).toContain('--what');
-});
-
-/** Answers /readyz on the port after --http-port. */
-const FAKE_NODE = `
-const port = Number(process.argv[process.argv.indexOf('--http-port') + 1]);
-console.error('a life');
-require('node:http').createServer((_, response) => response.end()).listen(port, '127.0.0.1');
-process.on('SIGTERM', () => process.exit(0));
-`;
-
-describe('NodeProcess', () => {
-  const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'walrus-chaos-test-'));
-  const started: NodeProcess[] = [];
-
-  async function fakeNode(): Promise<{ node: NodeProcess; ends: string[] }> {
-    const script = path.join(directory, 'fake.cjs');
-    fs.writeFileSync(script, FAKE_NODE);
-    const [client = 0, peer = 0, http = 0] = await freePorts(3);
-    const ends: string[] = [];
-    const node = new NodeProcess({
-      nodeId: 1,
-      command: [script],
-      ports: { client, peer, http },
-      dataDir: directory,
-      logDir: directory,
-      onUnexpectedEnd: (message) => ends.push(message),
-    });
-    started.push(node);
-    return { node, ends };
-  }
-
-  afterEach(async () => {
-    for (const node of started.splice(0)) await node.kill();
-  });
-
-  afterAll(() => fs.rmSync(directory, { recursive: true }));
-
-  test('starts, stops, is killed and starts again, each life with its log', async () => {
-    const { node, ends } = await fakeNode();
-    node.start([]);
-    await waitFor('ready', 10_000, () => node.isReady());
-    expect(await node.stop()).toEqual({ code: 0, signal: null });
-    expect(node.readLog()).toBe('a life\n');
-    node.start([]);
-    await waitFor('ready', 10_000, () => node.isReady());
-    expect(node.logFile).toContain('life-2');
-    await node.kill();
-    expect(await node.isReady()).toBe(false);
-    expect(ends).toEqual([]);
-  });
-
-  test('frozen it answers nothing, thawed it continues', async () => {
-    const { node } = await fakeNode();
-    node.start([]);
-    await waitFor('ready', 10_000, () => node.isReady());
-    node.freeze();
-    expect(await node.isReady()).toBe(false);
-    node.thaw();
-    await waitFor('ready', 10_000, () => node.isReady());
-  });
-
-  test('tells of an end that nobody wanted', async () => {
-    const { node, ends } = await fakeNode();
-    node.start([]);
-    await waitFor('ready', 10_000, () => node.isReady());
-    process.kill(node.pid ?? 0, 'SIGKILL');
-    await waitFor('the end is told', 10_000, () => ends.length === 1);
-    expect(ends[0]).toContain('node 1 ended by itself (SIGKILL)');
-  });
 });

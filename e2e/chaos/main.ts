@@ -8,6 +8,7 @@ import path from 'node:path';
 import process from 'node:process';
 import { messageOf } from '../../base/errors.ts';
 import { useNativeCrc32c } from '../../client/io/system.ts';
+import { WALRUS } from '../launcher/nodeProcess.ts';
 import { prepareSoak, runSoak, showSoak } from '../soak/soak.ts';
 import { Cluster } from '../launcher/cluster.ts';
 import { USAGE, parseOptions } from './options.ts';
@@ -23,8 +24,7 @@ import { SmallDisk, enterMountNamespace } from '../launcher/smallDisk.ts';
 import { runUnwell } from './unwell/scenario.ts';
 import { releasedCommand } from './upgrade.ts';
 
-const root = path.resolve(import.meta.dirname, '..', '..');
-const walrus = [path.join(root, 'cli', 'walrus.mjs')];
+const walrus = [WALRUS];
 /** Under this load, copies move at a tenth of the limit, and a run would mostly wait for them. */
 const present = [...walrus, 'node', '--move-bytes-per-second', '200MiB'];
 /** Whose disk can be filled. */

@@ -30,11 +30,9 @@ afterEach(async () => {
 async function startCluster(): Promise<Cluster> {
   const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'walrus-rot-'));
   cleanups.push(() => fs.rmSync(directory, { recursive: true }));
-  const walrus = path.resolve(__dirname, '..', '..', 'cli', 'walrus.mjs');
   const cluster = await Cluster.start({
     nodesCount: 3,
     directory,
-    command: [walrus, 'node'],
     settings: ['--max-segment-entries', '500', '--scrub-interval', '1s'],
   });
   cleanups.push(() => cluster.end());

@@ -14,12 +14,11 @@ import type {
   Verdict,
   VotersStatus,
 } from '../../protocol/admin/types.ts';
-import { NodeProcess } from '../launcher/nodeProcess.ts';
-import { freePorts } from '../../base/testing/ports.ts';
 import { waitFor } from '../../scripts/tools/wait.ts';
+import { createNodes } from '../launcher/nodeProcess.ts';
+import type { NodeProcess } from '../launcher/nodeProcess.ts';
 import { walrus } from './walrus.ts';
 
-const WALRUS = path.resolve(__dirname, '..', '..', 'cli', 'walrus.mjs');
 const CLUSTER_ID = 'c'.repeat(32);
 const TEST_MS_MAX = 240_000;
 const WAIT_MS_MAX = 60_000;
@@ -46,19 +45,7 @@ class Pods {
   static async create(count = 3): Promise<Pods> {
     const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'walrus-admin-'));
     cleanups.push(() => fs.rmSync(directory, { recursive: true, force: true }));
-    const ports = await freePorts(3 * count);
-    const nodes = Array.from({ length: count }, (_, index) => {
-      const nodeId = index + 1;
-      const [client = 0, peer = 0, http = 0] = ports.slice(3 * (nodeId - 1));
-      return new NodeProcess({
-        nodeId,
-        command: [WALRUS, 'node'],
-        ports: { client, peer, http },
-        dataDir: path.join(directory, `node-${nodeId}`),
-        logDir: directory,
-        onUnexpectedEnd: () => undefined,
-      });
-    });
+    const nodes = await createNodes(directory, count);
     for (const node of nodes) cleanups.push(() => node.kill());
     return new Pods(nodes);
   }

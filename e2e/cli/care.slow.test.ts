@@ -27,7 +27,6 @@ async function startCluster(): Promise<Cluster> {
   const cluster = await Cluster.start({
     nodesCount: 3,
     directory,
-    command: [path.resolve(__dirname, '..', '..', 'cli', 'walrus.mjs'), 'node'],
     // Without the scrub, nobody else finds the damage.
     settings: ['--max-segment-entries', '100', '--scrub-bytes-per-second', '0'],
   });

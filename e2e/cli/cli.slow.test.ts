@@ -11,12 +11,11 @@ import os from 'node:os';
 import path from 'node:path';
 import { testInFull } from '../../base/testing/testInFull.ts';
 import { Cluster } from '../launcher/cluster.ts';
-import { loneNode } from '../launcher/loneNode.ts';
 import { waitFor } from '../../scripts/tools/wait.ts';
+import { WALRUS, createNode } from '../launcher/nodeProcess.ts';
 import { walrus } from './walrus.ts';
 import type { Outcome } from './walrus.ts';
 
-const WALRUS = path.resolve(__dirname, '..', '..', 'cli', 'walrus.mjs');
 const TEST_MS_MAX = 120_000;
 const COMMAND_MS_MAX = 60_000;
 const WAIT_MS_MAX = 60_000;
@@ -37,7 +36,6 @@ async function startCluster(
   const cluster = await Cluster.start({
     nodesCount,
     directory,
-    command: [WALRUS, 'node'],
     settings: ['--shutdown-timeout', '2s', ...settings],
   });
   cleanups.push(() => cluster.end());
@@ -53,7 +51,6 @@ beforeAll(async () => {
   shared = await Cluster.start({
     nodesCount: 1,
     directory: sharedDirectory,
-    command: [WALRUS, 'node'],
     settings: ['--max-frame-bytes', '64KiB'],
   });
   [address = ''] = shared.addresses;
@@ -184,7 +181,7 @@ test(
   async () => {
     const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'walrus-cli-'));
     cleanups.push(() => fs.rmSync(directory, { recursive: true, force: true }));
-    const node = await loneNode(directory, 2);
+    const node = await createNode(directory, 2);
     cleanups.push(() => node.kill());
     node.start(['--join', address]);
     await waitFor('it says so', WAIT_MS_MAX, () =>

@@ -19,9 +19,8 @@ afterAll(async () => {
 }, LIMIT_MS);
 
 async function start(): Promise<Cluster> {
-  const command = [path.resolve(__dirname, '../../cli/walrus.mjs'), 'node'];
   const directory = fs.mkdtempSync(path.join(root, 'cluster-'));
-  const cluster = await Cluster.start({ nodesCount: 1, directory, command, settings: [] });
+  const cluster = await Cluster.start({ nodesCount: 1, directory });
   clusters.push(cluster);
   await reachLevel(cluster);
   return cluster;

@@ -14,8 +14,7 @@ test(
   'a queue is altered, described, redriven, purged and deleted',
   async () => {
     const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'walrus-queues-'));
-    const command = [path.resolve(__dirname, '..', '..', 'cli', 'walrus.mjs'), 'node'];
-    const cluster = await Cluster.start({ nodesCount: 1, directory, command, settings: [] });
+    const cluster = await Cluster.start({ nodesCount: 1, directory });
     const client = await connect({ addresses: cluster.addresses });
     const run = async (line: string): Promise<string> => {
       const { out, err } = await walrus(cluster.addresses.join(), ['queue', ...line.split(' ')]);

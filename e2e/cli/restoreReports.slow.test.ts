@@ -3,13 +3,12 @@ import * as fs from 'node:fs';
 import * as os from 'node:os';
 import * as path from 'node:path';
 import { expect, test } from '@jest/globals';
-import { freePorts } from '../../base/testing/ports.ts';
 import { connect } from '../../client/index.ts';
 import { waitFor } from '../../scripts/tools/wait.ts';
-import { NodeProcess } from '../launcher/nodeProcess.ts';
+import { createNode } from '../launcher/nodeProcess.ts';
+import type { NodeProcess } from '../launcher/nodeProcess.ts';
 import { walrus } from './walrus.ts';
 
-const WALRUS = path.resolve(__dirname, '..', '..', 'cli', 'walrus.mjs');
 const WITHIN_MS = 60_000;
 
 async function produceTwo({ clientAddress }: NodeProcess): Promise<void> {
@@ -28,16 +27,8 @@ test(
   async () => {
     const logDir = fs.mkdtempSync(path.join(os.tmpdir(), 'walrus-reports-'));
     const store = fs.mkdtempSync(path.join(logDir, 'store-'));
-    const [client = 0, peer = 0, http = 0] = await freePorts(3);
     const failures: string[] = [];
-    const node = new NodeProcess({
-      nodeId: 1,
-      command: [WALRUS, 'node'],
-      ports: { client, peer, http },
-      logDir,
-      dataDir: path.join(logDir, 'node'),
-      onUnexpectedEnd: (message) => failures.push(message),
-    });
+    const node = await createNode(logDir, 1, { onUnexpectedEnd: (message) => failures.push(message) });
     const run = async (line: string, exitCode = 0): Promise<string> => {
       const { code, out, err } = await walrus(node.clientAddress, line.split(' '));
       expect({ code, err }).toEqual({ code: exitCode, err });

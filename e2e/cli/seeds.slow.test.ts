@@ -3,25 +3,12 @@ import * as fs from 'node:fs';
 import * as os from 'node:os';
 import * as path from 'node:path';
 import { expect, test } from '@jest/globals';
-import { freePorts } from '../../base/testing/ports.ts';
 import { waitFor } from '../../scripts/tools/wait.ts';
-import { NodeProcess } from '../launcher/nodeProcess.ts';
+import { WALRUS, createNode } from '../launcher/nodeProcess.ts';
+import type { NodeProcess } from '../launcher/nodeProcess.ts';
 import { walrus } from './walrus.ts';
 
-const WALRUS = path.resolve(__dirname, '..', '..', 'cli', 'walrus.mjs');
 const WITHIN_MS = 60_000;
-
-async function nodeIn(logDir: string, nodeId: number, failures: string[]): Promise<NodeProcess> {
-  const [client = 0, peer = 0, http = 0] = await freePorts(3);
-  return new NodeProcess({
-    nodeId,
-    command: [WALRUS, 'node'],
-    ports: { client, peer, http },
-    logDir,
-    dataDir: path.join(logDir, `node-${nodeId}`),
-    onUnexpectedEnd: (message) => failures.push(message),
-  });
-}
 
 function untilSaid({ clientAddress }: NodeProcess, line: string, text: string): Promise<unknown> {
   return waitFor(`walrus ${line} says ${text}`, WITHIN_MS, async () => {
@@ -36,8 +23,9 @@ test(
     const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'walrus-seeds-'));
     const store = fs.mkdtempSync(path.join(directory, 'store-'));
     const failures: string[] = [];
-    const empty = await nodeIn(directory, 1, failures);
-    const old = await nodeIn(directory, 2, failures);
+    const options = { onUnexpectedEnd: (message: string) => failures.push(message) };
+    const empty = await createNode(directory, 1, options);
+    const old = await createNode(directory, 2, options);
     const flags = ['--restore-from', store, '--seeds', `${empty.peerAddress},${old.peerAddress}`];
     try {
       old.start(['--object-store', store]);

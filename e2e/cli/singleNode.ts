@@ -16,8 +16,7 @@ export interface SingleNode {
 /** Resolves once the node serves. */
 export async function startNode(settings: readonly string[]): Promise<SingleNode> {
   const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'walrus-cli-'));
-  const command = [path.resolve(__dirname, '..', '..', 'cli', 'walrus.mjs'), 'node'];
-  const cluster = await Cluster.start({ nodesCount: 1, directory, command, settings });
+  const cluster = await Cluster.start({ nodesCount: 1, directory, settings });
   const node = assertDefined(cluster.nodes[0], 'the cluster has a node');
   return {
     address: node.clientAddress,
@@ -27,9 +26,6 @@ export async function startNode(settings: readonly string[]): Promise<SingleNode
       cluster.startNode(node, { isCreator: true, extra });
       await cluster.waitUntilReady();
     },
-    async stop() {
-      await cluster.end();
-      fs.rmSync(directory, { recursive: true });
-    },
+    stop: () => cluster.remove(),
   };
 }

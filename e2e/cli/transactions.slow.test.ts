@@ -33,8 +33,7 @@ function fileWith(text: string): string {
 
 beforeAll(async () => {
   directory = fs.mkdtempSync(path.join(os.tmpdir(), 'walrus-transactions-'));
-  const command = [path.resolve(__dirname, '..', '..', 'cli', 'walrus.mjs'), 'node'];
-  cluster = await Cluster.start({ nodesCount: 1, directory, command, settings: [] });
+  cluster = await Cluster.start({ nodesCount: 1, directory });
   client = await connect({ addresses: cluster.addresses });
 });
 afterAll(async () => {

@@ -5,9 +5,9 @@ import path from 'node:path';
 import { afterAll, expect, test } from '@jest/globals';
 import { Cluster } from '../launcher/cluster.ts';
 import { ClientProcess } from '../kafka/clientProcess.ts';
+import { WALRUS } from '../launcher/nodeProcess.ts';
 import { Site } from './testing/site.ts';
 
-const WALRUS = 'cli/walrus.mjs';
 const site = new Site(() => []);
 const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'walrus-source-'));
 let source: Cluster | undefined;
@@ -24,8 +24,6 @@ test('a mirrored topic shows its state, stops with its source, and fails over', 
   source = await Cluster.start({
     nodesCount: 1,
     directory,
-    command: [WALRUS, 'node'],
-    settings: [],
   });
   await source.insist('create a topic', (admin) =>
     admin.createTopic({ name: 'orders', ifNotExists: true }),

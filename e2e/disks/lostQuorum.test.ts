@@ -10,13 +10,13 @@ import { testInFull } from '../../base/testing/testInFull.ts';
 import { connect } from '../../client/index.ts';
 import { Cluster } from '../launcher/cluster.ts';
 import type { NodeProcess } from '../launcher/nodeProcess.ts';
+import { NODE_COMMAND } from '../launcher/nodeProcess.ts';
 import { waitFor } from '../../scripts/tools/wait.ts';
 import { walrus } from '../cli/walrus.ts';
 import { RELEASES, checkOut, isKnown } from '../upgrade/released.ts';
 
 const TEST_MS_MAX = 300_000;
 const WAIT_MS_MAX = 90_000;
-const CURRENT = ['cli/walrus.mjs', 'node'];
 const RECORDS = 'one\ntwo\n';
 const hasKcat = spawnSync('kcat', ['-V']).status === 0;
 
@@ -69,7 +69,7 @@ async function expectRecords(node: NodeProcess, records: string): Promise<void> 
 
 async function begin(commit?: string, hasStore = false): Promise<void> {
   directory = fs.mkdtempSync(path.join(os.tmpdir(), 'walrus-quorum-'));
-  const command = commit === undefined ? CURRENT : checkOut(commit, path.join(directory, 'old'));
+  const command = commit === undefined ? NODE_COMMAND : checkOut(commit, path.join(directory, 'old'));
   const settings = hasStore ? ['--object-store', path.join(directory, 'bucket')] : [];
   cluster = await Cluster.start({ nodesCount: 3, directory, command, settings });
   survivor = assertDefined(cluster.nodes[2], 'There are three nodes');
@@ -78,7 +78,7 @@ async function begin(commit?: string, hasStore = false): Promise<void> {
   await cluster.createTopic('orders');
   for (const value of ['one', 'two']) await ok(survivor, 'put', 'orders', value);
   await until(survivor, ['cluster', 'can-restart', '1'], /may be/);
-  for (const node of cluster.nodes) node.command = CURRENT;
+  for (const node of cluster.nodes) node.command = NODE_COMMAND;
 }
 
 async function recoverAndStart(): Promise<void> {
@@ -152,7 +152,7 @@ testInFull(
     cluster.startNode(survivor, { mayEnd: true });
     expect((await survivor.ended()).code).toBe(1);
     expect(survivor.readLog()).toMatch(/recovery is rejected.*--replace-disk/);
-    survivor.command = [...CURRENT, '--replace-disk'];
+    survivor.command = [...NODE_COMMAND, '--replace-disk'];
     cluster.startNode(survivor);
     await cluster.waitUntilReady();
     await expectRecords(survivor, `${RECORDS}missed\n`);

@@ -8,6 +8,7 @@ import { waitFor } from '../../scripts/tools/wait.ts';
 import { Cluster } from '../launcher/cluster.ts';
 import { walrus } from '../cli/walrus.ts';
 import type { Outcome } from '../cli/walrus.ts';
+import { WALRUS } from '../launcher/nodeProcess.ts';
 
 const TEST_MS_MAX = 300_000;
 const WAIT_MS_MAX = 90_000;
@@ -46,8 +47,7 @@ async function untilLostGaugeIs(count: number): Promise<void> {
 test(
   'lost records are named everywhere, and consumers continue once the loss is accepted',
   async () => {
-    const command = ['cli/walrus.mjs', 'node'];
-    cluster = await Cluster.start({ nodesCount: 3, directory, command, settings: [] });
+    cluster = await Cluster.start({ nodesCount: 3, directory });
     await until('cluster status', /( voter .*){2}/s);
     await run('topic create orders --replication-factor 1');
     for (const value of ['one', 'two']) await cluster.append('orders', value);
@@ -77,7 +77,7 @@ test(
     const aside = path.join(directory, 'aside');
     fs.renameSync(victim.dataDir, aside);
     cluster.startNode(victim);
-    const dump = ['cli/walrus.mjs', 'dump', 'orders', '--data-dir', aside, '--format', 'value'];
+    const dump = [WALRUS, 'dump', 'orders', '--data-dir', aside, '--format', 'value'];
     expect(spawnSync(process.execPath, dump, { encoding: 'utf8' }).stdout).toBe('one\ntwo\n');
     await cluster.waitUntilReady();
 

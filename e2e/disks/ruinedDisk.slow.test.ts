@@ -21,8 +21,7 @@ let cluster: Cluster;
 let node: NodeProcess;
 
 beforeAll(async () => {
-  const command = ['cli/walrus.mjs', 'node'];
-  cluster = await Cluster.start({ nodesCount: 3, directory, command, settings: [] });
+  cluster = await Cluster.start({ nodesCount: 3, directory });
   node = cluster.nodes[2] ?? fail();
 }, TEST_MS_MAX);
 

@@ -11,10 +11,10 @@ import { connect } from '../../client/index.ts';
 import type { Client } from '../../client/index.ts';
 import { Cluster } from '../launcher/cluster.ts';
 import { pause, waitFor } from '../../scripts/tools/wait.ts';
+import { WALRUS } from '../launcher/nodeProcess.ts';
 
 const ROOT = path.resolve(__dirname, '..', '..');
 const NODE = path.join(ROOT, 'node_modules', '.bin', 'node');
-const WALRUS = path.join(ROOT, 'cli', 'walrus.mjs');
 const PARTITIONS = 6;
 const TEST_MS_MAX = 180_000;
 const SHARED_MS_MAX = 30_000;
@@ -57,8 +57,7 @@ const members: Member[] = [];
 
 beforeAll(async () => {
   folder = fs.mkdtempSync(path.join(os.tmpdir(), 'walrus-sharing-'));
-  const command = [WALRUS, 'node'];
-  cluster = await Cluster.start({ nodesCount: 3, directory: folder, command, settings: [] });
+  cluster = await Cluster.start({ nodesCount: 3, directory: folder });
   client = await connect({ addresses: cluster.addresses });
 }, TEST_MS_MAX);
 

@@ -23,7 +23,6 @@ beforeAll(async () => {
   cluster = await Cluster.start({
     nodesCount: 3,
     directory,
-    command: ['cli/walrus.mjs', 'node'],
     settings,
   });
   client = await connect({ addresses: cluster.addresses });

@@ -31,8 +31,7 @@ async function tryGroup(client: KafkaClient, place: GroupPlace): Promise<Outcome
 
 export async function runFailover(run: Run, clients: readonly KafkaClient[]): Promise<void> {
   const { directory } = run;
-  const command = [path.resolve(import.meta.dirname, '../../cli/walrus.mjs'), 'node'];
-  const cluster = await Cluster.start({ nodesCount: NODES, directory, command, settings: [] });
+  const cluster = await Cluster.start({ nodesCount: NODES, directory });
   run.onEnd(() => cluster.end());
   const client = await connect({ addresses: cluster.addresses });
   run.onEnd(() => client.abort());

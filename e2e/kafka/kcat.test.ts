@@ -4,9 +4,9 @@ import { spawnSync } from 'node:child_process';
 import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
-import { loneNode } from '../launcher/loneNode.ts';
 import { waitFor } from '../../scripts/tools/wait.ts';
 import { walrus } from '../cli/walrus.ts';
+import { createNode } from '../launcher/nodeProcess.ts';
 
 const WAIT_MS_MAX = 60_000;
 const CODECS = ['none', 'zstd'];
@@ -20,7 +20,7 @@ afterEach(async () => {
 (isInstalled ? test : test.skip)('kcat writes and reads what walrus reads and writes', async () => {
   const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'walrus-kafka-'));
   cleanups.push(() => fs.rmSync(directory, { recursive: true, force: true }));
-  const node = await loneNode(directory);
+  const node = await createNode(directory);
   cleanups.push(() => node.kill());
   node.start([]);
   await waitFor('the node serves', WAIT_MS_MAX, () => node.isReady());

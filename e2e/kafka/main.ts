@@ -9,6 +9,7 @@ import process from 'node:process';
 import { parseArgs } from 'node:util';
 import { messageOf } from '../../base/errors.ts';
 import { cacheRoot } from '../../scripts/tools/cache.ts';
+import { ServerProcess } from '../launcher/serverProcess.ts';
 import { applicationsOf } from './acceptance/applications.ts';
 import { runAcceptance } from './acceptance/run.ts';
 import { runAccess } from './access/run.ts';
@@ -152,7 +153,11 @@ const cleanups: (() => Promise<void> | void)[] = [];
 
 async function cleanUp(): Promise<void> {
   await ClientProcess.killAll();
-  for (const cleanup of cleanups.splice(0).reverse()) await cleanup();
+  try {
+    for (const cleanup of cleanups.splice(0).reverse()) await cleanup();
+  } finally {
+    await ServerProcess.killAll();
+  }
 }
 
 function integer(flag: string, value: string | number): number {

@@ -44,11 +44,9 @@ export async function runQueues(
   jobCount: number,
 ): Promise<void> {
   const { directory } = run;
-  const command = [path.resolve(import.meta.dirname, '../../cli/walrus.mjs'), 'node'];
   const cluster = await Cluster.start({
     nodesCount: NODES,
     directory,
-    command,
     settings: ['--max-segment-entries', '2000'],
   });
   run.onEnd(() => cluster.end());

@@ -1,17 +1,12 @@
-/** The two systems that the differential and acceptance tests run against. */
-import fs from 'node:fs';
-import path from 'node:path';
-import { freePorts } from '../../base/testing/ports.ts';
+/** How the Kafka suites configure Walrus and Kafka. */
 import { Cluster } from '../launcher/cluster.ts';
 import { reachLevel } from '../chaos/upgrade.ts';
-import { waitFor } from '../../scripts/tools/wait.ts';
-import { HOST, STARTED, newClusterId, settingsOf } from './brokerSettings.ts';
-import { ClientProcess, outputOf } from './clientProcess.ts';
+import { KafkaCluster, NO_DELAYS, placeOnLoopback } from '../launcher/kafkaCluster.ts';
+import type { KafkaBroker } from '../launcher/kafkaCluster.ts';
 import { javaCommand } from './install.ts';
 
 /** More nodes than replicas, so that some requests reach a node without the data. */
 const NODES = 5;
-const START_MS_MAX = 300_000;
 const KAFKA_SETTINGS = [
   'offsets.topic.num.partitions=1',
   'transaction.state.log.replication.factor=1',
@@ -48,16 +43,6 @@ export interface Variant {
   readonly protocols?: readonly ('SSL' | 'SASL_SSL')[];
 }
 
-export interface KafkaBroker {
-  readonly address: string;
-  /** Accepts SCRAM-SHA-256 without TLS. */
-  readonly saslAddress: string;
-  process: ClientProcess;
-  addressOf(protocol: string): string;
-  /** Starts the broker again after its process has ended. */
-  restart(): Promise<void>;
-}
-
 /** Starts nodes, by default five, whose segments roll over after this many records. */
 export async function startWalrus(
   directory: string,
@@ -68,7 +53,6 @@ export async function startWalrus(
     nodesCount: count,
     spareCount,
     directory,
-    command: [path.resolve(import.meta.dirname, '../../cli/walrus.mjs'), 'node'],
     settings: [
       ['--max-segment-entries', String(segmentRecords)],
       autoCreate ? ['--auto-create-topics'] : [],
@@ -86,59 +70,23 @@ export async function startWalrus(
   return cluster;
 }
 
-/** Starts Kafka brokers, by default one. They run until they are stopped or all are killed. */
+/** Starts Kafka brokers, by default one. Their SASL listener accepts SCRAM-SHA-256. */
 export async function startKafka(
   directory: string,
   javaFolder: string,
   { count = 1, settings = [], protocols = [], autoCreate = true }: Variant = {},
 ): Promise<KafkaBroker[]> {
-  const names = ['PLAINTEXT', 'CONTROLLER', 'SASL_PLAINTEXT', ...protocols];
-  const ports = await freePorts(names.length * count);
-  const clusterId = newClusterId();
-  const java = javaCommand(javaFolder);
-  const start = async (index: number): Promise<KafkaBroker> => {
-    const at = (group: number): string => `${HOST}:${ports[group * count + index] ?? 0}`;
-    const address = at(0);
-    const controller = at(1);
-    const saslAddress = at(2);
-    const addressOf = (name: string): string => at(names.indexOf(name));
-    const listeners = names
-      .filter((name) => name !== 'CONTROLLER')
-      .map((name) => `${name}://${addressOf(name)}`)
-      .join();
-    // Of two lines with the same key, the later one counts.
-    const lines = [
-      settingsOf(index, ports.slice(0, 2 * count), directory),
-      `listeners=${listeners},CONTROLLER://${controller}`,
-      `advertised.listeners=${listeners}`,
+  const listeners = ['PLAINTEXT', 'SASL_PLAINTEXT', ...protocols, 'CONTROLLER'];
+  const { brokers } = await KafkaCluster.start(await placeOnLoopback(count, listeners), {
+    directory,
+    java: javaCommand(javaFolder),
+    settings: [
+      ...NO_DELAYS,
       `offsets.topic.replication.factor=${count}`,
       `auto.create.topics.enable=${autoCreate}`,
       ...KAFKA_SETTINGS,
       ...settings,
-    ];
-    const file = path.join(directory, `kafka-${index + 1}.properties`);
-    const logFile = path.join(directory, `kafka-${index + 1}.log`);
-    fs.writeFileSync(file, lines.join('\n'));
-    const format = ['format', '--cluster-id', clusterId, '--config', file];
-    await outputOf([...java, 'kafka.tools.StorageTool', ...format], logFile);
-    const launch = async (): Promise<ClientProcess> => {
-      const logged = fs.statSync(logFile).size;
-      const process = new ClientProcess([...java, 'kafka.Kafka', file], logFile, () => undefined);
-      await waitFor('Kafka starts', START_MS_MAX, () => {
-        if (process.hasEnded) throw new Error(`Kafka exited, see ${logFile}`);
-        return fs.readFileSync(logFile).includes(STARTED, logged);
-      });
-      return process;
-    };
-    return {
-      address,
-      saslAddress,
-      addressOf,
-      process: await launch(),
-      async restart(this: KafkaBroker) {
-        this.process = await launch();
-      },
-    };
-  };
-  return await Promise.all(Array.from({ length: count }, (_, index) => start(index)));
+    ],
+  });
+  return brokers;
 }

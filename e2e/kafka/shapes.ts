@@ -11,6 +11,7 @@ import type { Client } from '../../client/index.ts';
 import { assertDefined } from '../../base/assert.ts';
 import { pause, waitFor } from '../../scripts/tools/wait.ts';
 import { Cluster } from '../launcher/cluster.ts';
+import { WALRUS } from '../launcher/nodeProcess.ts';
 import { RELEASES, checkOut, isKnown } from '../upgrade/released.ts';
 import { ClientProcess, outputOf } from './clientProcess.ts';
 import { PROGRAMS } from './groupClients.ts';
@@ -19,7 +20,6 @@ import type { Run } from './outcome.ts';
 
 /** It also removed the last record of a log. */
 const EARLIER_COMMIT = RELEASES['0.4.0'];
-const WALRUS = path.resolve(import.meta.dirname, '../../cli/walrus.mjs');
 const WAIT_MS_MAX = 60_000;
 /** How long a reader that has everything is watched for more. */
 const QUIET_MS = 2000;

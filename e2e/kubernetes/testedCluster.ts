@@ -12,6 +12,7 @@ import type { KubeObject } from '../kube/manifests.ts';
 import path from 'node:path';
 import { ROOT } from '../kube/root.ts';
 import { pathsOf } from '../kube/spec.ts';
+import { WALRUS } from '../launcher/nodeProcess.ts';
 import { VerifiedLoad, showReport } from '../load/verifiedLoad.ts';
 import type { LoadOptions, LoadReport } from '../load/verifiedLoad.ts';
 
@@ -21,7 +22,6 @@ const STEADY_MS = 5000;
 const REST_MS = 1000;
 const WALRUS_MS_MAX = 300_000;
 export const CHART = path.join(ROOT, 'helm', 'walrus');
-export const WALRUS = path.join(ROOT, 'cli', 'walrus.mjs');
 
 interface Condition {
   readonly type: string;

@@ -1,31 +1,26 @@
-/** The cluster under test: its processes and what it says of itself. */
+/** A cluster of Walrus processes, for tests and benchmarks. */
 import fs from 'node:fs';
 import path from 'node:path';
 import { connect, isWalrusError } from '../../client/index.ts';
 import type { Admin, Client } from '../../client/index.ts';
 import { messageOf } from '../../base/errors.ts';
-import { NodeProcess } from './nodeProcess.ts';
-import { freePorts } from '../../base/testing/ports.ts';
 import { DeadlineError, pause, waitFor } from '../../scripts/tools/wait.ts';
+import { createNodes } from './nodeProcess.ts';
+import type { NodeOptions, NodeProcess } from './nodeProcess.ts';
 
 /** How long the cluster may take to be whole again after a fault. */
 export const WHOLE_MS_MAX = 60_000;
-const PORTS_PER_NODE = 3;
 /** How long one question to the cluster may take. */
 const ASK_TIMEOUT_MS = 5000;
 const RETRY_MS = 100;
 
-export interface ClusterOptions {
+export interface ClusterOptions extends Pick<NodeOptions, 'command' | 'dataDirs'> {
   readonly nodesCount: number;
   readonly directory: string;
-  /** The arguments of node before the settings. */
-  readonly command: readonly string[];
   /** Settings of every node. */
-  readonly settings: readonly string[];
+  readonly settings?: readonly string[];
   /** Further nodes, which do not belong to the cluster at first. */
   readonly spareCount?: number;
-  /** The data directories of nodes that have their own place for it, by node id. */
-  readonly dataDirs?: ReadonlyMap<number, string>;
 }
 
 export class Cluster {
@@ -36,6 +31,7 @@ export class Cluster {
   /** Everything that went wrong with the processes. */
   readonly failures: string[];
   readonly #settings: readonly string[];
+  readonly #directory: string;
   readonly #client: Client;
 
   private constructor(
@@ -47,27 +43,21 @@ export class Cluster {
     this.#spares = parts.places.slice(options.nodesCount);
     this.failures = parts.failures;
     this.#client = client;
-    this.#settings = options.settings;
+    this.#settings = options.settings ?? [];
+    this.#directory = options.directory;
   }
 
   /** Starts all nodes and waits until they serve. */
   static async start(options: ClusterOptions): Promise<Cluster> {
     const { directory, command, dataDirs, spareCount = 0 } = options;
-    const placesCount = options.nodesCount + spareCount;
     const logDir = path.join(directory, 'logs');
     fs.mkdirSync(logDir, { recursive: true });
-    const ports = await freePorts(PORTS_PER_NODE * placesCount);
     const failures: string[] = [];
-    const places = Array.from({ length: placesCount }, (_, i) => {
-      const [client = 0, peer = 0, http = 0] = ports.slice(i * PORTS_PER_NODE);
-      return new NodeProcess({
-        nodeId: i + 1,
-        command,
-        ports: { client, peer, http },
-        dataDir: dataDirs?.get(i + 1) ?? path.join(directory, `node-${i + 1}`),
-        logDir,
-        onUnexpectedEnd: (message) => failures.push(message),
-      });
+    const places = await createNodes(directory, options.nodesCount + spareCount, {
+      command,
+      dataDirs,
+      logDir,
+      onUnexpectedEnd: (message) => failures.push(message),
     });
     const addresses = places.map((node) => node.clientAddress);
     const client = await connect({
@@ -97,6 +87,10 @@ export class Cluster {
   /** Of all nodes, also of one that does not belong to the cluster now. */
   get addresses(): string[] {
     return this.#places.map((node) => node.clientAddress);
+  }
+
+  get pids(): number[] {
+    return this.nodes.flatMap(({ pid }) => pid ?? []);
   }
 
   /** Lets a spare node join with its empty disk. @returns null without one. */
@@ -238,5 +232,11 @@ export class Cluster {
     this.#client.abort();
     for (const node of this.#places) node.thaw();
     await Promise.all(this.#places.map((node) => node.kill()));
+  }
+
+  /** Ends the cluster, and deletes its directory. */
+  async remove(): Promise<void> {
+    await this.end();
+    fs.rmSync(this.#directory, { recursive: true });
   }
 }

@@ -1,17 +1,18 @@
-/**
- * One node of the cluster under test: its process, its lives one after the other, each with a log
- * of its own.
- */
-import { spawn } from 'node:child_process';
-import type { ChildProcess } from 'node:child_process';
-import fs from 'node:fs';
+/** One Walrus node. It keeps its ports and data across restarts, and each run has its own log. */
 import http from 'node:http';
 import path from 'node:path';
 import process from 'node:process';
-import { waitFor } from '../../scripts/tools/wait.ts';
+import { assertDefined } from '../../base/assert.ts';
+import { freePorts } from '../../base/testing/ports.ts';
+import { LOOPBACK, ServerProcess } from './serverProcess.ts';
+import type { Exit, ServerHost } from './serverProcess.ts';
 
 const READY_CHECK_MS = 1000;
-const EXIT_MS_MAX = 30_000;
+const PORTS_PER_NODE = 3;
+
+/** The `walrus` command of this checkout. */
+export const WALRUS = path.resolve(import.meta.dirname, '../../cli/walrus.mjs');
+export const NODE_COMMAND: readonly string[] = [WALRUS, 'node'];
 
 export interface NodePorts {
   readonly client: number;
@@ -19,161 +20,158 @@ export interface NodePorts {
   readonly http: number;
 }
 
-export interface NodeProcessOptions {
-  readonly nodeId: number;
-  /** What is run: the arguments of node before the settings. */
-  readonly command: readonly string[];
-  readonly ports: NodePorts;
-  readonly dataDir: string;
-  readonly logDir: string;
-  /** Called when the process ends although nobody wanted it to. */
-  readonly onUnexpectedEnd: (message: string) => void;
+export interface NodeOptions {
+  /** The arguments of Node.js before the settings. Default: `NODE_COMMAND`. */
+  readonly command?: readonly string[] | undefined;
+  /** By node id. Default: `node-ID` in the directory. */
+  readonly dataDirs?: ReadonlyMap<number, string> | undefined;
+  /** Default: the directory. */
+  readonly logDir?: string;
+  readonly host?: ServerHost;
+  readonly onUnexpectedEnd?: (message: string) => void;
 }
 
-/** How a process came to its end. */
-export interface Ending {
-  readonly code: number | null;
-  readonly signal: NodeJS.Signals | null;
+/** Creates a node on free ports, without starting it. */
+export async function createNode(
+  directory: string,
+  nodeId = 1,
+  options: NodeOptions = {},
+): Promise<NodeProcess> {
+  return new NodeProcess(directory, nodeId, takePorts(await freePorts(PORTS_PER_NODE)), options);
+}
+
+/** Creates the nodes 1 to `count` on free ports, without starting them. */
+export async function createNodes(
+  directory: string,
+  count: number,
+  options: NodeOptions = {},
+): Promise<NodeProcess[]> {
+  const ports = await freePorts(PORTS_PER_NODE * count);
+  return Array.from(
+    { length: count },
+    (_, index) => new NodeProcess(directory, index + 1, takePorts(ports), options),
+  );
+}
+
+function takePorts(ports: number[]): NodePorts {
+  const [client = 0, peer = 0, http = 0] = ports.splice(0, PORTS_PER_NODE);
+  return { client, peer, http };
 }
 
 export class NodeProcess {
   readonly nodeId: number;
   readonly dataDir: string;
   readonly ports: NodePorts;
-  /** As in the options, for the lives to come. */
+  readonly clientAddress: string;
+  readonly peerAddress: string;
+  readonly httpAddress: string;
+  /** For the next start. */
   command: readonly string[];
-  readonly #options: NodeProcessOptions;
-  #child: ChildProcess | null = null;
-  #ended: Promise<Ending> = Promise.resolve({ code: 0, signal: null });
-  #isEndWanted = true;
-  #isPaused = false;
-  #livesCount = 0;
-  #logFile = '';
+  readonly #logDir: string;
+  readonly #options: NodeOptions;
+  #server: ServerProcess | null = null;
+  #isFrozen = false;
+  #runCount = 0;
 
-  constructor(options: NodeProcessOptions) {
+  constructor(directory: string, nodeId: number, ports: NodePorts, options: NodeOptions = {}) {
+    const ip = options.host?.ip ?? LOOPBACK;
+    this.nodeId = nodeId;
+    this.dataDir = options.dataDirs?.get(nodeId) ?? path.join(directory, `node-${nodeId}`);
+    this.ports = ports;
+    this.clientAddress = `${ip}:${ports.client}`;
+    this.peerAddress = `${ip}:${ports.peer}`;
+    this.httpAddress = `${ip}:${ports.http}`;
+    this.command = options.command ?? NODE_COMMAND;
+    this.#logDir = options.logDir ?? directory;
     this.#options = options;
-    this.nodeId = options.nodeId;
-    this.dataDir = options.dataDir;
-    this.ports = options.ports;
-    this.command = options.command;
   }
 
-  get clientAddress(): string {
-    return `127.0.0.1:${this.ports.client}`;
-  }
-
-  get peerAddress(): string {
-    return `127.0.0.1:${this.ports.peer}`;
-  }
-
-  get httpAddress(): string {
-    return `127.0.0.1:${this.ports.http}`;
-  }
-
-  /** Whether the process is there and not stopped by a signal. */
+  /** Whether the process exists and is not frozen. */
   get isRunning(): boolean {
-    return this.#child !== null && !this.#isPaused;
+    return this.pid !== undefined && !this.#isFrozen;
   }
 
   get pid(): number | undefined {
-    return this.#child?.pid;
+    return this.#server?.pid;
   }
 
-  /** Where the present, or the last, life is logged. */
+  /** The log of the latest run. */
   get logFile(): string {
-    return this.#logFile;
+    return this.#server?.logFile ?? '';
   }
 
-  /** Starts a process. `mayEnd`: its end is expected, for a start that is to be refused. */
+  /** Starts a process. With `mayEnd`, an exit is not reported: the start is expected to fail. */
   start(settings: readonly string[], { mayEnd = false } = {}): void {
-    if (this.#child !== null) throw new Error(`node ${this.nodeId} runs already`);
-    const { ports, logDir, dataDir } = this.#options;
-    this.#livesCount += 1;
-    this.#logFile = path.join(logDir, `node-${this.nodeId}.life-${this.#livesCount}.log`);
-    const log = fs.openSync(this.#logFile, 'a');
-    const child = spawn(
-      process.execPath,
-      [
-        this.command,
-        ['--node-id', String(this.nodeId), '--data-dir', dataDir],
-        ['--client-port', String(ports.client), '--peer-port', String(ports.peer)],
-        ['--http-port', String(ports.http)],
-        settings,
-      ].flat(),
-      { stdio: ['ignore', log, log], env: withoutSettings(process.env) },
-    );
-    fs.closeSync(log);
-    this.#child = child;
-    this.#isEndWanted = mayEnd;
-    this.#isPaused = false;
-    this.#ended = new Promise((resolve) => {
-      child.once('exit', (code, signal) => {
-        this.#child = null;
-        resolve({ code, signal });
-        if (this.#isEndWanted) return;
-        const how = signal ?? `exit code ${code ?? '?'}`;
-        this.#options.onUnexpectedEnd(
-          `node ${this.nodeId} ended by itself (${how}), see ${this.#logFile}`,
-        );
-      });
+    const { nodeId, ports } = this;
+    const { host, onUnexpectedEnd } = this.#options;
+    if (this.pid !== undefined) throw new Error(`node ${nodeId} is already running`);
+    this.#runCount += 1;
+    const logFile = path.join(this.#logDir, `node-${nodeId}.life-${this.#runCount}.log`);
+    const command = [
+      [process.execPath, ...this.command],
+      ['--node-id', String(nodeId), '--data-dir', this.dataDir],
+      ['--client-port', String(ports.client), '--peer-port', String(ports.peer)],
+      ['--http-port', String(ports.http)],
+      host ? ['--client-host', host.ip, '--peer-host', host.ip, '--http-host', host.ip] : [],
+      settings,
+    ].flat();
+    const server =
+      host?.start(command, logFile) ??
+      new ServerProcess(command, logFile, withoutSettings(process.env));
+    this.#server = server;
+    this.#isFrozen = false;
+    void server.exited.then(({ code, signal }) => {
+      if (mayEnd || server.wasStopped) return;
+      const how = signal ?? `exit code ${code ?? '?'}`;
+      onUnexpectedEnd?.(`node ${nodeId} exited unexpectedly (${how}), see ${logFile}`);
     });
   }
 
-  /** Ends the process at once, as a power failure of its machine's user space would. */
   async kill(): Promise<void> {
-    this.#isEndWanted = true;
-    this.#child?.kill('SIGKILL');
-    await this.#ended;
+    await this.#server?.stop('SIGKILL');
   }
 
-  /** Asks the process to end, and waits until it has. */
-  async stop(): Promise<Ending> {
-    this.#isEndWanted = true;
-    this.#child?.kill('SIGTERM');
-    return await this.ended();
+  /** Sends SIGTERM, and waits for the exit. @throws {DeadlineError} */
+  async stop(): Promise<Exit> {
+    return (await this.#server?.terminate()) ?? { code: 0, signal: null };
   }
 
-  /** Waits for the process to end on its own. @throws {DeadlineError} */
-  async ended(): Promise<Ending> {
-    await waitFor(`node ${this.nodeId} ends`, EXIT_MS_MAX, () => this.#child === null);
-    return await this.#ended;
+  /** Waits for the process to exit without a signal from here. @throws {DeadlineError} */
+  ended(): Promise<Exit> {
+    return assertDefined(this.#server ?? undefined, 'The node was started').waitForExit();
   }
 
-  /** SIGSTOP: connections stay open, nothing answers. */
+  /** Suspends the process. Its connections stay open. */
   freeze(): void {
-    this.#isPaused = true;
-    this.#child?.kill('SIGSTOP');
+    this.#isFrozen = true;
+    this.#server?.freeze();
   }
 
-  /** SIGCONT. */
   thaw(): void {
-    this.#child?.kill('SIGCONT');
-    this.#isPaused = false;
+    this.#server?.thaw();
+    this.#isFrozen = false;
   }
 
-  /** Whether the node says that it serves. */
   isReady(): Promise<boolean> {
     if (!this.isRunning) return Promise.resolve(false);
     return new Promise((resolve) => {
-      const request = http.get(
-        { host: '127.0.0.1', port: this.ports.http, path: '/readyz', agent: false },
-        (response) => {
-          response.resume();
-          resolve(response.statusCode === 200);
-        },
-      );
-      request.setTimeout(READY_CHECK_MS, () => request.destroy(new Error('no answer')));
+      const url = `http://${this.httpAddress}/readyz`;
+      const request = http.get(url, { agent: false }, (response) => {
+        response.resume();
+        resolve(response.statusCode === 200);
+      });
+      request.setTimeout(READY_CHECK_MS, () => request.destroy(new Error('no response')));
       request.on('error', () => resolve(false));
     });
   }
 
-  /** Everything that the present life has logged. */
+  /** Returns the log of the latest run. */
   readLog(): string {
-    return this.#logFile === '' ? '' : fs.readFileSync(this.#logFile, 'utf8');
+    return this.#server?.readLog() ?? '';
   }
 }
 
-/** The environment without settings of Walrus: they would reach the nodes under test. */
+/** The caller's settings must not reach the nodes under test. */
 function withoutSettings(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
   return Object.fromEntries(Object.entries(env).filter(([name]) => !name.startsWith('WALRUS_')));
 }

@@ -1,109 +1,89 @@
-/**
- * The operator as a process of this machine, with the permissions that the chart gives it and no
- * others.
- */
-import { spawn } from 'node:child_process';
-import type { ChildProcess } from 'node:child_process';
-import fs from 'node:fs/promises';
+/** The operator as a local process, with only the permissions that the chart gives it. */
+import fs from 'node:fs';
 import path from 'node:path';
-import { freePorts } from '../../base/testing/ports.ts';
-import { waitFor } from '../../scripts/tools/wait.ts';
+import process from 'node:process';
+import { parse, parseAllDocuments, stringify } from 'yaml';
+import { run } from '../../scripts/tools/commands.ts';
 import { LocalCluster } from '../kube/cluster.ts';
 import type { KubeCluster } from '../kube/cluster.ts';
-import { run } from '../../scripts/tools/commands.ts';
+import type { KubeObject } from '../kube/manifests.ts';
 import { ROOT } from '../kube/root.ts';
 import { pathsOf } from '../kube/spec.ts';
+import { WALRUS } from './nodeProcess.ts';
+import { LOOPBACK, ServerProcess } from './serverProcess.ts';
 
-const START_MS_MAX = 60_000;
-const STOP_MS_MAX = 30_000;
-const RELEASE = 'walrus';
-const ACCOUNT = 'walrus-operator';
+const START_MS_MAX = 120_000;
+const LISTENING = /http port (\d+)/;
 
-interface Kubeconfig {
-  readonly clusters: readonly { readonly cluster: Readonly<Record<string, unknown>> }[];
-}
-
-export interface OperatorPlace {
+export interface Installation {
   readonly cluster: KubeCluster;
-  /** It looks after this namespace only, and is installed there. */
+  /** Has the release, the ServiceAccount and the lease. */
   readonly namespace: string;
-  /** For its kubeconfig and its log. */
+  /** For the kubeconfig and the logs. */
   readonly folder: string;
 }
 
-export class OperatorProcess {
-  readonly port: number;
-  readonly #child: ChildProcess;
-
-  private constructor(port: number, child: ChildProcess) {
-    this.port = port;
-    this.#child = child;
-  }
-
-  /**
-   * Installs the chart without a pod of the operator, and starts one here under its ServiceAccount.
-   */
-  static async start(place: OperatorPlace): Promise<OperatorProcess> {
-    const { namespace, folder } = place;
-    await installWithoutPods(place);
-    const kubeconfig = path.join(folder, 'kubeconfig.json');
-    await fs.writeFile(kubeconfig, await kubeconfigOf(place));
-    const [port = 0] = await freePorts(1);
-    const log = await fs.open(path.join(folder, 'operator.log'), 'a');
-    const args = ['--namespace', namespace, '--lease-namespace', namespace, '--port', String(port)];
-    const child = spawn(
-      process.execPath,
-      ['cli/main.ts', 'operator', ...args, '--host', '127.0.0.1', '--resync', '5'],
-      {
-        cwd: ROOT,
-        stdio: ['ignore', log.fd, log.fd],
-        env: { ...process.env, KUBECONFIG: kubeconfig },
-      },
-    );
-    await log.close();
-    const started = new OperatorProcess(port, child);
-    await waitFor('the operator has read everything', START_MS_MAX, () => started.#isReady());
-    return started;
-  }
-
-  async stop(): Promise<void> {
-    this.#child.kill('SIGTERM');
-    await waitFor('the operator ends', STOP_MS_MAX, () => this.#child.exitCode !== null);
-  }
-
-  async #isReady(): Promise<boolean> {
-    if (this.#child.exitCode !== null) throw new Error('the operator has ended: see its log');
-    return fetch(`http://127.0.0.1:${this.port}/readyz`).then(
-      ({ ok }) => ok,
-      () => false,
-    );
-  }
+export interface OperatorOptions {
+  /** Names its log. */
+  readonly name?: string;
+  readonly args?: readonly string[];
+  readonly nodeFlags?: readonly string[];
+  readonly env?: NodeJS.ProcessEnv;
 }
 
-async function installWithoutPods({ cluster, namespace }: OperatorPlace): Promise<void> {
+/** Runs a command of Helm on the chart, as the release `walrus`. */
+export function runHelm(
+  { cluster, namespace }: Installation,
+  command: 'template' | 'upgrade',
+  flags: readonly string[],
+): Promise<string> {
   const helm =
     cluster instanceof LocalCluster ? path.join(pathsOf(cluster.spec.dir).bin, 'helm') : 'helm';
-  const values = `operator.replicas=0,operator.watchNamespace=${namespace}`;
-  const chart = path.join(ROOT, 'helm', 'walrus');
-  await run(
-    helm,
-    [
-      ['upgrade', '--install', RELEASE, chart, '--set', values],
-      ['--namespace', namespace, '--kubeconfig', cluster.kubeconfig],
-    ].flat(),
-  );
+  const where = ['--namespace', namespace, '--kubeconfig', cluster.kubeconfig];
+  return run(helm, [command, 'walrus', path.join(ROOT, 'helm', 'walrus'), ...flags, ...where]);
 }
 
-async function kubeconfigOf({ cluster, namespace }: OperatorPlace): Promise<string> {
-  const token = await cluster.kubectl(['create', 'token', ACCOUNT, '-n', namespace]);
-  const view = ['config', 'view', '--raw', '--minify', '-o', 'json'];
-  const [found] = (JSON.parse(await cluster.kubectl(view)) as Kubeconfig).clusters;
-  return JSON.stringify({
-    apiVersion: 'v1',
-    kind: 'Config',
-    clusters: [{ name: 'e2e', cluster: found?.cluster }],
-    users: [{ name: ACCOUNT, user: { token } }],
-    contexts: [{ name: 'e2e', context: { cluster: 'e2e', user: ACCOUNT, namespace } }],
-    'current-context': 'e2e',
-  });
+/** Returns the chart's objects and CRDs, without the Deployment. */
+export async function renderChart(
+  installation: Installation,
+  flags: readonly string[] = [],
+): Promise<KubeObject[]> {
+  const all = ['--include-crds', '--skip-tests', ...flags];
+  return parseAllDocuments(await runHelm(installation, 'template', all))
+    .flatMap((document) => (document.toJS() as KubeObject | null) ?? [])
+    .filter(({ kind }) => kind !== 'Deployment');
+}
+
+/** Writes the kubeconfig of the chart's ServiceAccount, which an `OperatorProcess` needs. */
+export async function writeKubeconfig({ cluster, namespace, folder }: Installation): Promise<void> {
+  const token = await cluster.kubectl(['create', 'token', 'walrus-operator', '-n', namespace]);
+  const config = parse(fs.readFileSync(cluster.kubeconfig, 'utf8')) as {
+    users: readonly { name: string }[];
+  };
+  const users = config.users.map(({ name }) => ({ name, user: { token: token.trim() } }));
+  fs.writeFileSync(path.join(folder, 'kubeconfig'), stringify({ ...config, users }));
+}
+
+export class OperatorProcess extends ServerProcess {
+  readonly name: string;
+
+  constructor({ namespace, folder }: Installation, options: OperatorOptions) {
+    const { name = 'operator', args = [], nodeFlags = [], env } = options;
+    const command = [
+      [process.execPath, ...nodeFlags, WALRUS, 'operator', ...args],
+      ['--lease-namespace', namespace, '--host', LOOPBACK, '--port', '0'],
+    ].flat();
+    const KUBECONFIG = path.join(folder, 'kubeconfig');
+    super(command, path.join(folder, `${name}.log`), { ...process.env, ...env, KUBECONFIG });
+    this.name = name;
+  }
+
+  /** The HTTP port, once it listens. */
+  get port(): number {
+    return Number(LISTENING.exec(this.readLog())?.[1]);
+  }
+
+  async waitUntilListening(): Promise<void> {
+    await this.waitForLog(LISTENING, START_MS_MAX);
+  }
 }

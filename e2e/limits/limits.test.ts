@@ -9,6 +9,7 @@ import { testInFull } from '../../base/testing/testInFull.ts';
 import { Cluster, WHOLE_MS_MAX } from '../launcher/cluster.ts';
 import { waitFor } from '../../scripts/tools/wait.ts';
 import { walrus } from '../cli/walrus.ts';
+import { WALRUS } from '../launcher/nodeProcess.ts';
 
 const TEST_MS_MAX = 180_000;
 const root = fs.mkdtempSync(path.join(os.tmpdir(), 'walrus-limits-'));
@@ -27,7 +28,7 @@ function testAt(names: string, max: number, body: () => Promise<void>): void {
   const command = [
     '--import',
     `data:text/javascript,${encodeURIComponent(hook)}`,
-    'cli/walrus.mjs',
+    WALRUS,
     'node',
   ];
   testInFull(

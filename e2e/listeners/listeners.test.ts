@@ -6,12 +6,11 @@ import os from 'node:os';
 import path from 'node:path';
 import { testInFull } from '../../base/testing/testInFull.ts';
 import { connect } from '../../client/index.ts';
-import { NodeProcess } from '../launcher/nodeProcess.ts';
 import { freePorts } from '../../base/testing/ports.ts';
 import { waitFor } from '../../scripts/tools/wait.ts';
 import { walrus } from '../cli/walrus.ts';
+import { createNodes } from '../launcher/nodeProcess.ts';
 
-const WALRUS = [path.resolve(__dirname, '..', '..', 'cli', 'walrus.mjs'), 'node'];
 const TEST_MS_MAX = 120_000;
 const WAIT_MS_MAX = 60_000;
 const hasKcat = spawnSync('kcat', ['-V']).status === 0;
@@ -37,17 +36,9 @@ testInFull(
   async () => {
     const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'walrus-listeners-'));
     cleanups.push(() => fs.rmSync(directory, { recursive: true, force: true }));
-    const ports = await freePorts(12);
-    const nodes = [1, 2, 3].map((nodeId, index) => {
-      const [client = 0, peer = 0, http = 0, outside = 0] = ports.slice(4 * index);
-      const node = new NodeProcess({
-        nodeId,
-        command: WALRUS,
-        ports: { client, peer, http },
-        dataDir: path.join(directory, `data-${nodeId}`),
-        logDir: directory,
-        onUnexpectedEnd: () => undefined,
-      });
+    const ports = await freePorts(3);
+    const nodes = (await createNodes(directory, 3)).map((node, index) => {
+      const outside = ports[index] ?? 0;
       cleanups.push(() => node.kill());
       // Not the host of the default listener, but the same machine.
       return { node, port: outside, address: `localhost:${outside}` };

@@ -18,7 +18,7 @@ import type { KubeCluster } from '../kube/cluster.ts';
 import { isDefinitionOurs, removeDefinition } from '../kube/definition.ts';
 import { ROOT } from '../kube/root.ts';
 import { Load } from './load.ts';
-import { OperatorProcess } from '../launcher/operatorProcess.ts';
+import { OperatorProcess, runHelm, writeKubeconfig } from '../launcher/operatorProcess.ts';
 import { PrometheusProcess } from './prometheusProcess.ts';
 import type { Target } from './prometheusProcess.ts';
 
@@ -80,12 +80,19 @@ describe('monitoring', () => {
     folder = await fs.mkdtemp(path.join(os.tmpdir(), 'walrus-monitoring-'));
     await removeMonitoringCrds();
     await kube.apply([{ apiVersion: 'v1', kind: 'Namespace', metadata: { name: NAMESPACE } }]);
-    operator = await OperatorProcess.start({ cluster: kube, namespace: NAMESPACE, folder });
+    const installation = { cluster: kube, namespace: NAMESPACE, folder };
+    const values = `operator.replicas=0,operator.watchNamespace=${NAMESPACE}`;
+    await runHelm(installation, 'upgrade', ['--install', '--set', values]);
+    await writeKubeconfig(installation);
+    const args = ['--namespace', NAMESPACE, '--resync', '5'];
+    operator = new OperatorProcess(installation, { args });
+    await operator.waitUntilListening();
+    const readyUrl = `http://127.0.0.1:${operator.port}/readyz`;
+    await waitFor('the operator is ready', 60_000, async () => (await fetch(readyUrl)).ok);
     await apply({ podMonitor: true, prometheusRule: true });
     nodes = await Cluster.start({
       nodesCount: 3,
       directory: path.join(folder, 'nodes'),
-      command: ['cli/main.ts', 'node'],
       settings: ['--log-level', 'warn', '--object-store', path.join(folder, 'bucket')],
     });
     load = await Load.start(nodes.addresses);
@@ -96,7 +103,7 @@ describe('monitoring', () => {
     await prometheus?.stop();
     await load?.stop();
     await nodes?.end();
-    await operator?.stop();
+    await operator?.terminate();
     await kube.kubectl(['delete', 'namespace', NAMESPACE, '--wait', '--timeout=120s']);
     if (isOurs) await removeDefinition(kube);
     if (kube instanceof LocalCluster) await kube.recycleVolumes();

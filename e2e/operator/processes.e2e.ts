@@ -4,20 +4,16 @@
  * scheduled.
  */
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
-import { spawn } from 'node:child_process';
-import type { ChildProcess } from 'node:child_process';
 import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
-import { parse, parseAllDocuments, stringify } from 'yaml';
 import { waitFor } from '../../scripts/tools/wait.ts';
-import { LocalCluster, suiteCluster } from '../kube/cluster.ts';
+import { suiteCluster } from '../kube/cluster.ts';
 import type { KubeCluster } from '../kube/cluster.ts';
-import { run } from '../../scripts/tools/commands.ts';
 import { isDefinitionOurs, removeDefinition } from '../kube/definition.ts';
 import type { KubeObject } from '../kube/manifests.ts';
-import { ROOT } from '../kube/root.ts';
-import { pathsOf } from '../kube/spec.ts';
+import { OperatorProcess, renderChart, writeKubeconfig } from '../launcher/operatorProcess.ts';
+import type { Installation } from '../launcher/operatorProcess.ts';
 
 const NAMESPACE = 'operators-e2e';
 const SYSTEM = 'operators-e2e-system';
@@ -52,22 +48,17 @@ interface WithStatus {
   };
 }
 
-interface OperatorProcess {
-  readonly name: string;
-  readonly child: ChildProcess;
-  readonly port: number;
-}
-
 describe('operators on a real API server', () => {
   let cluster: KubeCluster;
   let isOurs = false;
-  let dir: string;
+  let installation: Installation;
   const operators: OperatorProcess[] = [];
 
   beforeAll(async () => {
     cluster = await suiteCluster();
     isOurs = await isDefinitionOurs(cluster);
-    dir = fs.mkdtempSync(path.join(os.tmpdir(), 'walrus-operators-'));
+    const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'walrus-operators-'));
+    installation = { cluster, namespace: SYSTEM, folder };
     await cluster.apply(
       [NAMESPACE, SYSTEM].map((name) => ({
         apiVersion: 'v1',
@@ -75,80 +66,29 @@ describe('operators on a real API server', () => {
         metadata: { name },
       })),
     );
-    const objects = await chart();
-    const left = ['Deployment', ...(isOurs ? [] : ['CustomResourceDefinition'])];
-    await cluster.apply(objects.filter(({ kind }) => !left.includes(kind)));
+    const objects = await renderChart(installation, [`--set=operator.watchNamespace=${NAMESPACE}`]);
+    await cluster.apply(objects.filter(({ kind }) => isOurs || kind !== 'CustomResourceDefinition'));
     await cluster.kubectl(['wait', '--for=condition=Established', 'crd/walrusclusters.walrus.io']);
-    await writeKubeconfig();
+    await writeKubeconfig(installation);
     // The first start of a checkout compiles it, which takes memory that no later one takes.
-    await stop(await start('zero'));
+    await (await start('zero')).terminate();
     operators.push(await start('one'), await start('two'));
   });
 
   afterAll(async () => {
-    for (const { child } of operators) child.kill('SIGKILL');
-    fs.rmSync(dir, { recursive: true });
+    for (const operator of operators) await operator.stop('SIGKILL');
+    fs.rmSync(installation.folder, { recursive: true });
     for (const namespace of [NAMESPACE, SYSTEM])
       await cluster.kubectl(['delete', 'namespace', namespace, '--wait', '--timeout=180s']);
     if (isOurs) await removeDefinition(cluster);
   });
 
-  /**
-   * What the chart installs for one namespace: the definition and the roles are what counts here.
-   */
-  async function chart(): Promise<readonly KubeObject[]> {
-    const helm =
-      cluster instanceof LocalCluster ? path.join(pathsOf(cluster.spec.dir).bin, 'helm') : 'helm';
-    const values = ['--include-crds', '--skip-tests', `--set=operator.watchNamespace=${NAMESPACE}`];
-    const args = ['template', 'walrus', path.join(ROOT, 'helm', 'walrus'), `--namespace=${SYSTEM}`];
-    const made = await run(helm, [...args, ...values]);
-    return parseAllDocuments(made).flatMap(
-      (document) => (document.toJS() as KubeObject | null) ?? [],
-    );
-  }
-
-  /** The service account's, instead of the administrator's. */
-  async function writeKubeconfig(): Promise<void> {
-    const user = {
-      token: (await cluster.kubectl(['create', 'token', 'walrus-operator', '-n', SYSTEM])).trim(),
-    };
-    const config = parse(fs.readFileSync(cluster.kubeconfig, 'utf8')) as {
-      users: readonly { name: string }[];
-    };
-    const users = config.users.map(({ name }) => ({ name, user }));
-    fs.writeFileSync(path.join(dir, 'kubeconfig'), stringify({ ...config, users }));
-  }
-
   async function start(name: string): Promise<OperatorProcess> {
-    const args = ['operator', '--namespace', NAMESPACE, '--lease-namespace', SYSTEM];
-    const log = path.join(dir, `${name}.log`);
-    const out = fs.openSync(log, 'w');
-    const child = spawn(
-      process.execPath,
-      [path.join(ROOT, 'cli', 'walrus.mjs'), ...args, '--host', '127.0.0.1', '--port', '0'],
-      {
-        env: {
-          ...process.env,
-          NODE_OPTIONS,
-          KUBECONFIG: path.join(dir, 'kubeconfig'),
-          POD_NAME: name,
-        },
-        stdio: ['ignore', out, out],
-      },
-    );
-    let port = 0;
-    await waitFor(`operator ${name} runs`, MS_MAX, () => {
-      port = Number(/http port (\d+)/.exec(fs.readFileSync(log, 'utf8'))?.[1] ?? 0);
-      return Promise.resolve(port > 0);
-    });
-    return { name, child, port };
-  }
-
-  /** @returns Its exit code. */
-  async function stop({ child }: OperatorProcess): Promise<unknown> {
-    const ended = new Promise((resolve) => child.once('exit', resolve));
-    child.kill('SIGTERM');
-    return ended;
+    const env = { NODE_OPTIONS, POD_NAME: name };
+    const args = ['--namespace', NAMESPACE];
+    const operator = new OperatorProcess(installation, { name, args, env });
+    await operator.waitUntilListening();
+    return operator;
   }
 
   async function list(kind: string, namespace = NAMESPACE): Promise<readonly Item[]> {
@@ -180,8 +120,8 @@ describe('operators on a real API server', () => {
     return lines.reduce((sum, line) => sum + Number(line.split(' ').at(-1)), 0);
   }
 
-  function residentBytes({ child }: OperatorProcess): number {
-    const status = fs.readFileSync(`/proc/${child.pid}/status`, 'utf8');
+  function residentBytes({ pid }: OperatorProcess): number {
+    const status = fs.readFileSync(`/proc/${pid}/status`, 'utf8');
     return 1024 * Number(/^VmRSS:\s+(\d+) kB$/m.exec(status)?.[1]);
   }
 
@@ -255,7 +195,7 @@ describe('operators on a real API server', () => {
     const other = operators[1 - index];
     const [before] = await graces();
     await cluster.apply(CLUSTERS.map((name) => walrusCluster(name, '60s')));
-    operators[index]?.child.kill('SIGKILL');
+    await operators[index]?.stop('SIGKILL');
     await waitFor('the other one leads', MS_MAX, async () =>
       (await holder()).startsWith(`${other?.name}_`),
     );
@@ -272,7 +212,7 @@ describe('operators on a real API server', () => {
     const leader = (await holder()).split('_')[0] ?? '';
     const index = operators.findIndex(({ name }) => name === leader);
     const stopped = operators[index];
-    expect(stopped && (await stop(stopped))).toBe(0);
+    expect(await stopped?.terminate()).toMatchObject({ code: 0 });
     await waitFor('the other one leads', 10_000, async () => {
       const now = await holder();
       return now !== '' && !now.startsWith(`${leader}_`);

@@ -56,8 +56,6 @@ beforeAll(async () => {
   nodes = await Cluster.start({
     nodesCount: 1,
     directory: folder,
-    command: [path.join(ROOT, 'cli', 'walrus.mjs'), 'node'],
-    settings: [],
   });
   client = await connect({ addresses: nodes.addresses });
 }, TEST_MS_MAX);

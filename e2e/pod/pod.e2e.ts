@@ -4,6 +4,7 @@ import { loadSuiteImage } from '../image.ts';
 import { LocalCluster, suiteCluster } from '../kube/cluster.ts';
 import type { KubeCluster } from '../kube/cluster.ts';
 import { CommandError, run } from '../../scripts/tools/commands.ts';
+import { WALRUS } from '../launcher/nodeProcess.ts';
 
 const NAMESPACE = 'pod-e2e';
 const POD = 'walrus-0';
@@ -131,7 +132,7 @@ describe('the image in a pod', () => {
     const { status } = (await cluster.get(['pod', POD, '-n', NAMESPACE])) as Pod;
     const all = [...args, '--addr', `${status.podIP}:9091`];
     if (cluster instanceof LocalCluster)
-      return run(process.execPath, ['cli/walrus.mjs', ...all], { input });
+      return run(process.execPath, [WALRUS, ...all], { input });
     const command = ['exec', '-i', POD, '-n', NAMESPACE, '--', 'walrus', ...all];
     return cluster.kubectl(command, input);
   }

@@ -10,6 +10,7 @@ import { freePorts } from '../../base/testing/ports.ts';
 import { run } from '../../scripts/tools/commands.ts';
 import { waitFor } from '../../scripts/tools/wait.ts';
 import { Site, WAIT_MS_MAX } from '../console/testing/site.ts';
+import { WALRUS } from '../launcher/nodeProcess.ts';
 import { START_MS_MAX, installServers, startKeycloak, startNginx } from './servers.ts';
 
 const TOKEN_SECONDS = 15;
@@ -133,7 +134,7 @@ beforeAll(async () => {
     await site.api('POST /topics', { name });
   const env = { ...process.env, WALRUS_ADDR: cluster.addresses.join() };
   for (const [, line = ''] of manual().matchAll(/^walrus (.*)/gm))
-    await run(process.execPath, ['cli/walrus.mjs', ...line.replaceAll("'", '').split(' ')], {
+    await run(process.execPath, [WALRUS, ...line.replaceAll("'", '').split(' ')], {
       env,
     });
   const extra = ['--access-control', 'on', '--audit-file', path.join(directory, 'audit')];

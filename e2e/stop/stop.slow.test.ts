@@ -12,12 +12,10 @@ import path from 'node:path';
 import { effort } from '../../base/testing/effort.ts';
 import { testInFull } from '../../base/testing/testInFull.ts';
 import { Cluster } from '../launcher/cluster.ts';
-import { loneNode } from '../launcher/loneNode.ts';
 import type { NodeProcess } from '../launcher/nodeProcess.ts';
+import { WALRUS, createNode } from '../launcher/nodeProcess.ts';
 import { waitFor } from '../../scripts/tools/wait.ts';
 
-const CLI = path.resolve(__dirname, '..', '..', 'cli', 'walrus.mjs');
-const WALRUS = [CLI, 'node'];
 const SHUTDOWN_TIMEOUT_MS = 2000;
 /** The timeout, what closing takes, and room for a busy machine. */
 const STOP_MS_MAX = SHUTDOWN_TIMEOUT_MS + 6000;
@@ -46,7 +44,7 @@ function newDirectory(): string {
 
 async function startCluster(settings: readonly string[] = SETTINGS): Promise<Cluster> {
   const directory = newDirectory();
-  const options = { nodesCount: NODES_COUNT, directory, command: WALRUS, settings };
+  const options = { nodesCount: NODES_COUNT, directory, settings };
   const cluster = await Cluster.start(options);
   cleanups.push(() => cluster.end());
   await cluster.createTopic('t');
@@ -58,7 +56,7 @@ async function startCluster(settings: readonly string[] = SETTINGS): Promise<Clu
 
 /** A node on its own, which nobody waits for. */
 async function startNode(...settings: string[]): Promise<NodeProcess> {
-  const node = await loneNode(newDirectory());
+  const node = await createNode(newDirectory());
   cleanups.push(() => node.kill());
   node.start([...SETTINGS, ...settings]);
   return node;
@@ -133,7 +131,7 @@ testInFull(
 /** As on Kubernetes, where each has its hook before it is stopped. */
 async function drainAndStop(node: NodeProcess): Promise<void> {
   const http = `127.0.0.1:${node.ports.http}`;
-  const args = [CLI, 'drain', '--wait', '30s', '--http', http];
+  const args = [WALRUS, 'drain', '--wait', '30s', '--http', http];
   const drain = spawn(process.execPath, args, { stdio: 'ignore' });
   const [code] = (await once(drain, 'exit')) as [number | null];
   expect(code).toBe(0);

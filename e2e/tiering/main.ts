@@ -6,14 +6,13 @@ import os from 'node:os';
 import path from 'node:path';
 import process from 'node:process';
 import { messageOf } from '../../base/errors.ts';
-import { freePorts } from '../../base/testing/ports.ts';
 import { waitFor } from '../../scripts/tools/wait.ts';
 import { Cluster } from '../launcher/cluster.ts';
-import { NodeProcess } from '../launcher/nodeProcess.ts';
 import { walrus } from '../cli/walrus.ts';
+import { WALRUS, createNode } from '../launcher/nodeProcess.ts';
+import type { NodeProcess } from '../launcher/nodeProcess.ts';
 import { createBucket, startSeaweed, writeKeys } from './seaweed.ts';
 
-const WALRUS = path.resolve(import.meta.dirname, '../../cli/walrus.mjs');
 const WITHIN_MS = 90_000;
 const RECORD_COUNT = 40_000;
 const Bucket = 'late';
@@ -84,7 +83,6 @@ async function original(): Promise<void> {
   const cluster = await Cluster.start({
     nodesCount: 3,
     directory,
-    command: [WALRUS, 'node'],
     settings,
   });
   running.push({ kill: () => cluster.end() });
@@ -130,13 +128,8 @@ async function original(): Promise<void> {
 }
 
 async function startNode(nodeId: number, command: string[]): Promise<NodeProcess> {
-  const [client = 0, peer = 0, http = 0] = await freePorts(3);
-  const node = new NodeProcess({
-    nodeId,
+  const node = await createNode(directory, nodeId, {
     command: [WALRUS, ...command],
-    ports: { client, peer, http },
-    dataDir: path.join(directory, `node-${nodeId}`),
-    logDir: directory,
     onUnexpectedEnd: (message) => assert.fail(message),
   });
   running.push(node);

@@ -6,9 +6,9 @@ import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { connectText } from '../../client/index.ts';
-import { loneNode } from '../launcher/loneNode.ts';
 import { waitFor } from '../../scripts/tools/wait.ts';
 import { walrus } from '../cli/walrus.ts';
+import { createNode } from '../launcher/nodeProcess.ts';
 
 const TEST_MS_MAX = 120_000;
 const WAIT_MS_MAX = 60_000;
@@ -42,7 +42,7 @@ afterEach(async () => {
     run(SIGNED_BY_ALICE);
     fs.writeFileSync(at('token'), 'token');
 
-    const node = await loneNode(cwd);
+    const node = await createNode(cwd);
     cleanups.push(() => node.kill());
     node.start(
       [

@@ -10,12 +10,11 @@ import type { CertificateFiles } from '../../base/testing/certificates.ts';
 import { connect, connectText, isWalrusError } from '../../client/index.ts';
 import type { Client } from '../../client/index.ts';
 import { Cluster } from '../launcher/cluster.ts';
-import { NodeProcess } from '../launcher/nodeProcess.ts';
-import { freePorts } from '../../base/testing/ports.ts';
 import { waitFor } from '../../scripts/tools/wait.ts';
 import { walrus } from '../cli/walrus.ts';
+import { createNodes } from '../launcher/nodeProcess.ts';
+import type { NodeProcess } from '../launcher/nodeProcess.ts';
 
-const WALRUS = [path.resolve(__dirname, '..', '..', 'cli', 'walrus.mjs'), 'node'];
 const TEST_MS_MAX = 240_000;
 const WAIT_MS_MAX = 60_000;
 const QUICKLY_MS = 3_000;
@@ -55,17 +54,8 @@ async function startNodes(
   settings: readonly string[],
   peerHost = '127.0.0.1',
 ): Promise<NodeProcess[]> {
-  const ports = await freePorts(3 * NODES_COUNT);
-  const nodes = Array.from({ length: NODES_COUNT }, (_, index) => {
-    const [client = 0, peer = 0, http = 0] = ports.slice(3 * index);
-    return new NodeProcess({
-      nodeId: index + 1,
-      command: WALRUS,
-      ports: { client, peer, http },
-      dataDir: path.join(directory, `node-${index + 1}`),
-      logDir: directory,
-      onUnexpectedEnd: (message) => void crashes.push(message),
-    });
+  const nodes = await createNodes(directory, NODES_COUNT, {
+    onUnexpectedEnd: (message) => crashes.push(message),
   });
   for (const [index, node] of nodes.entries()) {
     cleanups.push(() => node.kill());
@@ -186,7 +176,7 @@ testInFull(
     const directory = newDirectory();
     const files = settingsOf(writeNodeCertificate(directory));
     const settings = ['--shutdown-timeout', '5s'];
-    const cluster = await Cluster.start({ nodesCount: 3, directory, command: WALRUS, settings });
+    const cluster = await Cluster.start({ nodesCount: 3, directory, settings });
     cleanups.push(() => cluster.end());
     await cluster.createTopic(TOPIC);
     const client = await connect({ addresses: cluster.addresses });

@@ -10,6 +10,7 @@ import { pause, waitFor } from '../../scripts/tools/wait.ts';
 import { finishUpgrade } from '../launcher/adminPort.ts';
 import { Cluster, WHOLE_MS_MAX } from '../launcher/cluster.ts';
 import type { NodeProcess } from '../launcher/nodeProcess.ts';
+import { NODE_COMMAND } from '../launcher/nodeProcess.ts';
 import { reachLevel } from '../chaos/upgrade.ts';
 import {
   COMPACTED,
@@ -23,7 +24,6 @@ import {
 import type { Site } from './oldData.ts';
 import { RELEASES, checkOut, isKnown, releasedLevel, testedReleases } from './released.ts';
 
-const PRESENT = [path.resolve(__dirname, '..', '..', 'cli', 'walrus.mjs'), 'node'];
 const TEST_MS_MAX = 400_000;
 /** No setting makes the first pass over idle groups come sooner. */
 const GROUP_EXPIRY_MS = 62_000;
@@ -96,18 +96,18 @@ async function upgradeAndRollBack(cluster: Cluster, site: Site): Promise<void> {
   await writeOldData(site);
   const kept = await inventoryOf(site);
 
-  await restart(PRESENT, FREQUENT_JOBS);
+  await restart(NODE_COMMAND, FREQUENT_JOBS);
   await runJobs(site, node, hasStore);
   expect(await inventoryOf(site)).toEqual(kept);
 
   await restart(released, []);
   expect(await inventoryOf(site)).toEqual(kept);
 
-  await restart(PRESENT, FREQUENT_JOBS);
+  await restart(NODE_COMMAND, FREQUENT_JOBS);
   await reachLevel(cluster);
   await runJobs({ ...site, featureLevel: FEATURE_LEVEL_MAX }, node, hasStore);
   // Without the cache, evicted records must come from the store.
-  if (hasStore) await restart(PRESENT, []);
+  if (hasStore) await restart(NODE_COMMAND, []);
   expect(await inventoryOf(site)).toEqual(kept);
   expect(cluster.failures).toEqual([]);
 }

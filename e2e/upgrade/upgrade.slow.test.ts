@@ -13,11 +13,11 @@ import { reachLevel } from '../chaos/upgrade.ts';
 import { waitFor } from '../../scripts/tools/wait.ts';
 import { walrus } from '../cli/walrus.ts';
 import { outputOf } from '../kafka/clientProcess.ts';
+import { NODE_COMMAND } from '../launcher/nodeProcess.ts';
 import { type Load, applicationsOf, valuesOf } from './applications.ts';
 import { KAFKA_TOPIC, KafkaUse, NEW_GROUP, NEW_TOPIC } from './kafkaUse.ts';
 import { RELEASES, checkOut, isKnown, releasedLevel, testedReleases } from './released.ts';
 
-const PRESENT = [path.resolve(__dirname, '..', '..', 'cli', 'walrus.mjs'), 'node'];
 const TEST_MS_MAX = 400_000;
 const TOPIC = 'orders';
 /** Records that are awaited at once. */
@@ -103,7 +103,7 @@ async function roll(
     await waitFor('its replicas are complete', TEST_MS_MAX, async () => {
       return (await cluster.segments([TOPIC]))?.lackingCount === 0;
     });
-    await check(command === PRESENT && node === cluster.nodes[0]);
+    await check(command === NODE_COMMAND && node === cluster.nodes[0]);
   }
 }
 
@@ -153,7 +153,7 @@ async function upgrade(
     }
   };
   const rollAll = async (): Promise<void> => {
-    for (const each of [PRESENT, command, PRESENT]) await roll(cluster, each, checkUnderLoad);
+    for (const each of [NODE_COMMAND, command, NODE_COMMAND]) await roll(cluster, each, checkUnderLoad);
     await reachLevel(cluster);
     expect(await accessAnswers(cluster)).toEqual(['done']);
     const told = await walrus(cluster.addresses.join(','), ['cluster', 'upgrade', '--finish']);

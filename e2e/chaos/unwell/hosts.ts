@@ -2,16 +2,16 @@
  * Three hosts: network namespaces on a bridge. The run itself is in new network, mount and PID
  * namespaces, so no packet can leave, and nothing outlives it.
  */
-import { execFileSync, spawn, spawnSync } from 'node:child_process';
-import type { ChildProcess } from 'node:child_process';
-import { once } from 'node:events';
+import { execFileSync, spawnSync } from 'node:child_process';
 import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import process from 'node:process';
 import { assert } from '../../../base/assert.ts';
+import { ServerProcess } from '../../launcher/serverProcess.ts';
+import type { ServerHost } from '../../launcher/serverProcess.ts';
 
-export const PORTS = { client: 9091, peer: 6001 } as const;
+export const PORTS = { client: 9091, peer: 6001, http: 9191 } as const;
 /** Reserved for documentation (RFC 5737). */
 const SUBNET = '192.0.2';
 const UNSHARE = ['--net', '--pid', '--mount-proc', '--kill-child'];
@@ -47,7 +47,7 @@ export function createHosts(directory: string): Host[] {
   return [1, 2, 3].map((nodeId) => new Host(nodeId, library));
 }
 
-export class Host {
+export class Host implements ServerHost {
   readonly nodeId: number;
   readonly ip: string;
   readonly clientAddress: string;
@@ -55,7 +55,7 @@ export class Host {
   /** The beginning of a command that runs on this host. */
   readonly #enter: readonly string[];
   readonly #slowSync: { readonly LD_PRELOAD: string; readonly SLOW_SYNC_FLAG: string };
-  #server: ChildProcess | null = null;
+  #server: ServerProcess | null = null;
 
   constructor(nodeId: number, library: string) {
     const name = `host${nodeId}`;
@@ -82,19 +82,17 @@ export class Host {
   }
 
   get isRunning(): boolean {
-    return this.#server?.exitCode === null && this.#server.signalCode === null;
+    return this.#server?.hasEnded === false;
   }
 
-  start(command: readonly string[], logFile: string): void {
-    const [program = '', ...args] = [...this.#enter, ...command];
-    const log = fs.openSync(logFile, 'a');
+  start(command: readonly string[], logFile: string): ServerProcess {
     const env = { PATH: process.env['PATH'], ...this.#slowSync };
-    this.#server = spawn(program, args, { stdio: ['ignore', log, log], env });
-    fs.closeSync(log);
+    this.#server = new ServerProcess([...this.#enter, ...command], logFile, env);
+    return this.#server;
   }
 
   async kill(): Promise<void> {
-    if (this.#server?.kill('SIGKILL') === true) await once(this.#server, 'exit');
+    await this.#server?.stop('SIGKILL');
   }
 
   /** Drops the packets that match an expression of nftables. @returns what ends all drops. */
@@ -105,8 +103,8 @@ export class Host {
 
   /** @returns what lets the server continue. */
   freeze(): () => void {
-    this.#server?.kill('SIGSTOP');
-    return () => void this.#server?.kill('SIGCONT');
+    this.#server?.freeze();
+    return () => this.#server?.thaw();
   }
 
   /** @returns what ends the delay. */

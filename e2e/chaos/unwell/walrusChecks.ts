@@ -6,12 +6,12 @@ import { connect, connectText } from '../../../client/index.ts';
 import type { Finding } from '../../../protocol/admin/doctor/finding.ts';
 import { pause, waitFor } from '../../../scripts/tools/wait.ts';
 import { ClientProcess } from '../../kafka/clientProcess.ts';
+import { WALRUS } from '../../launcher/nodeProcess.ts';
 import type { Patient } from './faults.ts';
 import { TOPIC_FLOWS } from './application.ts';
 import type { Application } from './application.ts';
 import { storageProblem } from './flow.ts';
 import type { Host } from './hosts.ts';
-import { WALRUS } from './servers.ts';
 
 export const RETURN_TOPIC = 'returned';
 /** When `doctor` starts, counted from the fault's start, until one run has the finding. */

@@ -42,7 +42,6 @@ export class Site {
         nodesCount: 3,
         spareCount: Number(hasSpare),
         directory,
-        command: [path.resolve('cli/walrus.mjs'), 'node'],
         settings: ['--http-api', ...(await settingsOf(directory))],
       });
       cleanups.push(() => this.cluster.end());

@@ -12,7 +12,7 @@ import type { CertificateFiles } from '../../../base/testing/certificates.ts';
 import { freePorts } from '../../../base/testing/ports.ts';
 import { EFFECTS, OPERATION_CODES, PATTERNS, RESOURCES } from '../../../protocol/kafka/aclCodes.ts';
 import { waitFor } from '../../../scripts/tools/wait.ts';
-import { HOST } from '../brokerSettings.ts';
+import { LOOPBACK } from '../../launcher/serverProcess.ts';
 import { errorsIn } from '../differential/normalize.ts';
 import { credentialOf } from '../differential/userScenarios.ts';
 import type { Run } from '../outcome.ts';
@@ -154,8 +154,8 @@ async function walrusSide(run: Run, files: CertificateFiles): Promise<Side> {
   run.onEnd(() => cluster.end());
   const addresses = {
     PLAINTEXT: cluster.addresses.join(),
-    SASL_PLAINTEXT: `${HOST}:${sasl}`,
-    SSL: `${HOST}:${ssl}`,
+    SASL_PLAINTEXT: `${LOOPBACK}:${sasl}`,
+    SSL: `${LOOPBACK}:${ssl}`,
   };
   return new Side(run, (listener) => addresses[listener]);
 }

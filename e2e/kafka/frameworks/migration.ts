@@ -4,10 +4,10 @@
  */
 import fs from 'node:fs';
 import { assertDefined } from '../../../base/assert.ts';
+import type { KafkaBroker } from '../../launcher/kafkaCluster.ts';
 import type { ClientProcess } from '../clientProcess.ts';
 import { expectMatch } from '../mirror/sides.ts';
 import { startKafka } from '../servers.ts';
-import type { KafkaBroker } from '../servers.ts';
 import { Wire } from '../wire.ts';
 import { MigrationGuide } from './migrationGuide.ts';
 import { eventually, expectEqual } from './site.ts';

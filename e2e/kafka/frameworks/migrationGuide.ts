@@ -2,6 +2,7 @@
 import fs from 'node:fs';
 import path from 'node:path';
 import { assertDefined } from '../../../base/assert.ts';
+import { WALRUS } from '../../launcher/nodeProcess.ts';
 import { ClientProcess, outputOf } from '../clientProcess.ts';
 import { javaCommand } from '../install.ts';
 import type { Site } from './site.ts';
@@ -25,7 +26,7 @@ export class MigrationGuide {
     this.#unused = new Set(this.#blocks);
     const java = javaCommand(site.run.installed.java);
     const programs = {
-      walrus: [process.execPath, path.join(ROOT, 'cli/walrus.mjs')],
+      walrus: [process.execPath, WALRUS],
       python3: [path.join(site.folder('python'), 'venv/bin/python')],
       'kafka-acls.sh': [...java, `${TOOLS}.AclCommand`],
       'kafka-consumer-groups.sh': [...java, `${TOOLS}.consumer.group.ConsumerGroupCommand`],

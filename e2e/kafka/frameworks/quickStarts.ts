@@ -1,7 +1,7 @@
 /** The Streams and Connect quick starts of Kafka's manual, against the cluster of `npm start`. */
 import fs from 'node:fs';
-import path from 'node:path';
 import { freeBasePort, freePorts } from '../../../base/testing/ports.ts';
+import { WALRUS } from '../../launcher/nodeProcess.ts';
 import { ClientProcess } from '../clientProcess.ts';
 import { eventually, expectEqual } from './site.ts';
 import type { Site, Trial } from './site.ts';
@@ -69,11 +69,10 @@ async function connect(site: Site, address: string): Promise<void> {
 }
 
 async function run(site: Site): Promise<string> {
-  const walrus = path.resolve(import.meta.dirname, '../../../cli/walrus.mjs');
   const options = ['--data-dir', site.file('data'), '--base-port', String(await freeBasePort())];
   let address: string | undefined;
   const dev = new ClientProcess(
-    [process.execPath, walrus, 'dev', ...options],
+    [process.execPath, WALRUS, 'dev', ...options],
     site.file('dev.log'),
     (line) => {
       address ??= /cluster ready: ([^,]+)/.exec(line)?.[1];

@@ -2,6 +2,7 @@
  * Kafka's frameworks, unchanged, against real nodes (docs/testing.md). Each gets its own cluster.
  */
 import { messageOf } from '../../../base/errors.ts';
+import { ServerProcess } from '../../launcher/serverProcess.ts';
 import { ClientProcess } from '../clientProcess.ts';
 import type { Run } from '../outcome.ts';
 import { DEBEZIUM } from './debezium.ts';
@@ -38,6 +39,7 @@ export async function runFrameworks(run: Run, trials: readonly Trial[]): Promise
     });
     await ClientProcess.killAll();
     await site.cluster?.end();
+    await ServerProcess.killAll();
     run.report({
       name: trial.name,
       note,

@@ -2,14 +2,14 @@
 import path from 'node:path';
 import { waitFor } from '../../../scripts/tools/wait.ts';
 import type { Cluster } from '../../launcher/cluster.ts';
+import type { KafkaBroker } from '../../launcher/kafkaCluster.ts';
+import { WALRUS } from '../../launcher/nodeProcess.ts';
 import { ClientProcess } from '../clientProcess.ts';
 import { eventually, expectEqual } from '../frameworks/site.ts';
 import { PROGRAMS } from '../groupClients.ts';
 import { javaCommand } from '../install.ts';
 import type { Run } from '../outcome.ts';
-import type { KafkaBroker } from '../servers.ts';
 
-const WALRUS = path.resolve(import.meta.dirname, '../../../cli/walrus.mjs');
 const COMMAND_MS_MAX = 180_000;
 
 export class Sides {
