@@ -1,4 +1,6 @@
-/** Compares what the tellers of the bank were told with what was read. Pure. */
+/** The histories of the bank's topics, and the invariants between them. Pure. */
+import { UNKNOWN_RECORD, hashPrefix } from '../history/history.ts';
+import type { History, ReadRecord, Reader, Writer } from '../history/history.ts';
 
 /** `unknown`: a transfer that should commit has failed, possibly after its commit. */
 export type Outcome = 'committed' | 'aborted' | 'unknown';
@@ -25,21 +27,37 @@ function inOnlyOne(a: readonly string[], b: readonly string[]): string[] {
   return [...without(a, b), ...without(b, a)];
 }
 
-function repeated(names: readonly string[]): string[] {
-  const unseen = new Set(names);
-  return names.filter((name) => !unseen.delete(name));
+function parseTransfer(text: string): ReadRecord {
+  const [, teller, count] = /^(\d)\/([1-9]\d*)$/.exec(text) ?? [];
+  return teller === undefined
+    ? { type: 'record', ...UNKNOWN_RECORD, text }
+    : { type: 'record', writer: Number(teller), sequence: Number(count) - 1 };
 }
 
-export function bankProblems(outcomes: ReadonlyMap<string, Outcome>, books: Books): string[] {
-  const { debits, credits, audited, latest } = books;
-  const withOutcome = (...wanted: Outcome[]): string[] =>
-    [...outcomes].flatMap(([name, outcome]) => (wanted.includes(outcome) ? [name] : []));
+/** @param outcomes - Of each teller's transfers, in order. */
+export function buildBankHistories(
+  outcomes: readonly (readonly Outcome[])[],
+  books: Books,
+): History[] {
+  const writers = outcomes.map((own, id): Writer => ({
+    id,
+    outcomes: own.map((outcome) => (outcome === 'committed' ? 'acknowledged' : outcome)),
+  }));
+  const read = (name: keyof Books): Reader => ({ name, events: books[name].map(parseTransfer) });
+  const auditor = read('audited');
+  const prefixes = [hashPrefix(auditor.name, auditor.events)];
+  return [
+    { topic: 'debits', writers, readers: [read('debits')] },
+    { topic: 'credits', writers, readers: [read('credits'), auditor], prefixes },
+    // Compaction removes records.
+    { topic: 'latest', writers, readers: [{ ...read('latest'), allowed: ['lost'] }] },
+  ];
+}
+
+/** Checks that each transfer is in all topics or in none. */
+export function checkAtomicity({ debits, credits, latest }: Books): string[] {
   const found = {
-    'aborted read': without(Object.values(books).flat(), withOutcome('committed', 'unknown')),
-    'lost write': without(withOutcome('committed'), [...debits, ...credits]),
     'torn transaction': inOnlyOne(debits, credits),
-    duplicate: [...repeated(debits), ...repeated(credits)],
-    'read differently during the faults': audited.filter((name, at) => credits[at] !== name),
     'wrong in the compacted topic': inOnlyOne(latestOf(latest), latestOf(debits)),
   };
   return Object.entries(found)

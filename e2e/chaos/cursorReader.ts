@@ -1,9 +1,8 @@
 /** Reads a topic by the text protocol's GET, whose cursor all readers and all nodes share. */
 import { connectText, isWalrusError } from '../../client/index.ts';
 import type { TextClient } from '../../client/index.ts';
-import type { CursorEvent } from './cursorCheck.ts';
-import { decodeRecord } from '../load/record.ts';
-import type { RecordName } from '../load/record.ts';
+import type { ReadEvent } from '../history/history.ts';
+import { identifyRecord } from '../load/record.ts';
 import { pause } from '../../scripts/tools/wait.ts';
 
 const TIMEOUT_MS = 3000;
@@ -13,18 +12,8 @@ const WINDOW = 4;
 /** Between two looks at an empty topic: the load that a polling reader makes. */
 const EMPTY_PAUSE_MS = 20;
 
-/** One number for a record: for maps of many. */
-export function keyOf({ writer, sequence }: RecordName): number {
-  return writer * 2 ** 32 + sequence;
-}
-
-/** Whose key it is. */
-export function nameOf(key: number): RecordName {
-  return { writer: Math.floor(key / 2 ** 32), sequence: key % 2 ** 32 };
-}
-
 export class CursorReader {
-  readonly events: CursorEvent[] = [];
+  readonly events: ReadEvent[] = [];
   /** Errors that were replied. */
   errorsCount = 0;
   readonly #addresses: readonly string[];
@@ -83,8 +72,7 @@ export class CursorReader {
         unanswered += 1;
       } else if (reply.value.type === 'VALUE') {
         records += 1;
-        const name = decodeRecord(reply.value.payload);
-        this.events.push({ type: 'record', key: name === null ? -1 : keyOf(name) });
+        this.events.push(identifyRecord(reply.value.payload));
       } else if (reply.value.type === 'ERR') errors += 1;
     }
     this.errorsCount += errors;

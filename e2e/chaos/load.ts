@@ -1,9 +1,9 @@
 /** All writers and the reader of one run. */
 import { systemWorld } from '../../client/io/system.ts';
 import type { Cluster } from '../launcher/cluster.ts';
-import { CursorReader, nameOf } from './cursorReader.ts';
+import { LogReader } from '../load/logReader.ts';
+import { CursorReader } from './cursorReader.ts';
 import type { Ledger } from '../load/ledger.ts';
-import { RETAINED_TOPIC, RetainedReader } from './retained.ts';
 import { waitFor } from '../../scripts/tools/wait.ts';
 import { BinaryWriter, TextWriter } from '../load/writers.ts';
 
@@ -13,6 +13,8 @@ export const TOPICS = {
   stream: 'chaos-stream',
 } as const;
 export const TOPIC_NAMES: readonly string[] = Object.values(TOPICS);
+/** Gets a short retention while it is written. */
+export const RETAINED_TOPIC = 'chaos-retained';
 
 const KIB = 1024;
 const SMALL_BATCH_BYTES = 64 * KIB;
@@ -31,7 +33,9 @@ export interface LoadOptions {
 export class Load {
   readonly reader: CursorReader;
   /** Of the topic whose retention is altered. */
-  readonly retained: RetainedReader | null;
+  readonly retained: LogReader | null;
+  /** No record of that topic from this offset on was due for deletion. */
+  retainedFrom = 0;
   readonly #cluster: Cluster;
   readonly #writers: readonly (BinaryWriter | TextWriter)[];
   #running: Promise<unknown> = Promise.resolve();
@@ -58,7 +62,7 @@ export class Load {
     const limits = { recordBytesMax: 16 * KIB, perSecond: 500, inFlightMax: 512 };
     const stream = { ...common(TOPICS.stream), ...limits };
     writers.push(new BinaryWriter(stream, 'stream', STREAM_BATCH_BYTES));
-    this.retained = hasRetained ? new RetainedReader(home(2), writers.length) : null;
+    this.retained = hasRetained ? new LogReader({ world, addresses: home(2), topic: RETAINED_TOPIC, hasRetention: true }) : null;
     if (hasRetained) {
       const retained = { recordBytesMax: 4 * KIB, perSecond: 300, inFlightMax: 256 };
       const options = { ...common(RETAINED_TOPIC), ...retained };
@@ -72,15 +76,9 @@ export class Load {
     return this.#writers.map(({ ledger }) => ledger);
   }
 
-  /** Whether a record was acknowledged, by its key. */
-  isAcknowledged(key: number): boolean {
-    const { writer, sequence } = nameOf(key);
-    return this.#writers[writer]?.ledger.isAcknowledged(sequence) === true;
-  }
-
-  /** Why writers gave up. */
+  /** Why clients gave up. */
   get failures(): string[] {
-    return this.#writers.flatMap(({ failure }) => failure ?? []);
+    return [...this.#writers, this.retained].flatMap((client) => client?.failure ?? []);
   }
 
   get uncertainCount(): number {

@@ -6,9 +6,9 @@ import { diskSpace, nodeStatus } from '../launcher/adminPort.ts';
 import type { Cluster } from '../launcher/cluster.ts';
 import { WHOLE_MS_MAX } from '../launcher/cluster.ts';
 import type { Load } from './load.ts';
+import { RETAINED_TOPIC } from './load.ts';
 import type { NodeProcess } from '../launcher/nodeProcess.ts';
 import type { PlannedFault } from './plan.ts';
-import { RETAINED_TOPIC } from './retained.ts';
 import type { SmallDisk } from '../launcher/smallDisk.ts';
 import { DeadlineError, pause, waitFor } from '../../scripts/tools/wait.ts';
 
@@ -100,8 +100,7 @@ export async function untilLeft(cluster: Cluster, nodeId: number): Promise<void>
 
 /** A topic gets short retention while it is written, until all is gone that it held before. */
 export const shortenRetention: LongFault = async ({ cluster, load }, { choice }, meanwhile) => {
-  const { retained } = load;
-  if (retained === null) throw new Error('there is no topic with retention');
+  if (load.retained === null) throw new Error('there is no topic with retention');
   const settings = SHORT_RETENTION[choice % SHORT_RETENTION.length] ?? {};
   await alter(cluster, settings);
   const endOffset = await logEnd(cluster);
@@ -110,7 +109,7 @@ export const shortenRetention: LongFault = async ({ cluster, load }, { choice },
   await waitFor(what, WHOLE_MS_MAX, async () => (await logStart(cluster)) >= endOffset);
   await alter(cluster, NO_RETENTION);
   await pause(DECIDED_MS);
-  retained.keptFrom = await logStart(cluster);
+  load.retainedFrom = await logStart(cluster);
   return [];
 };
 

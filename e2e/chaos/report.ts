@@ -1,11 +1,10 @@
 /** What a run of faults came to, for people and for tools; and whether it is a success. */
+import type { Verdict } from '../history/judge.ts';
 import type { DoneFault } from './faults.ts';
 import type { Distribution } from '../load/distribution.ts';
 import { distributionOf, showDistribution } from '../load/distribution.ts';
 import type { Ledger } from '../load/ledger.ts';
 import type { ChaosOptions } from './options.ts';
-import type { Verification } from './verify.ts';
-import { TROUBLES } from '../load/logCheck.ts';
 
 /** Below these a run means nothing, and fails. */
 const ACKNOWLEDGED_PER_WRITER_PER_SECOND_MIN = 5;
@@ -20,7 +19,7 @@ export interface RunResult {
   readonly ledgers: readonly Ledger[];
   readonly uncertainCount: number;
   readonly segmentsCount: number;
-  readonly verification: Verification | null;
+  readonly verification: Verdict | null;
   /** Of the processes, the writers, the deadlines. */
   readonly failures: readonly string[];
 }
@@ -34,8 +33,7 @@ export interface Report {
   readonly uncertainPuts: number;
   readonly segments: number;
   readonly faults: Record<string, number>;
-  readonly troubles: Record<string, number>;
-  readonly cursor: Verification['cursor'] | null;
+  readonly notes: readonly string[];
   /** The longest time without an acknowledgement, by fault and kind of writer. */
   readonly pauses: Record<string, Record<string, Distribution>>;
   readonly problems: readonly string[];
@@ -51,10 +49,8 @@ export function makeReport(result: RunResult): Report {
   }
   const done: Record<string, number> = {};
   for (const { kind } of faults) done[kind] = (done[kind] ?? 0) + 1;
-  const troubles: Record<string, number> = verification?.troubles ?? {};
-  const isBad = Object.values(troubles).some((count) => count > 0);
   return {
-    ok: problems.length === 0 && !isBad,
+    ok: problems.length === 0,
     seed: options.seed,
     seconds: Math.round(result.loadMs / 1000),
     acknowledged,
@@ -62,8 +58,7 @@ export function makeReport(result: RunResult): Report {
     uncertainPuts: result.uncertainCount,
     segments: result.segmentsCount,
     faults: done,
-    troubles,
-    cursor: verification?.cursor ?? null,
+    notes: verification?.notes ?? [],
     pauses: pausesOf(faults, ledgers),
     problems,
   };
@@ -125,17 +120,8 @@ export function showReport(report: Report): string {
     `  acknowledged: ${showCounts(report.acknowledged)}, ${Math.round(report.acknowledgedBytes / 1e6)} MB; ` +
       `${report.uncertainPuts} PUTs without a known outcome; ${report.segments} segments`,
     `  faults: ${showCounts(report.faults)}`,
-    `  read through every node: ${TROUBLES.map((name) => `${name} ${report.troubles[name] ?? '?'}`).join(', ')}`,
+    ...report.notes.map((note) => `  ${note}`),
   ];
-  if (report.cursor !== null) {
-    const { deliveredCount, redeliveredCount, unansweredCount, lateCount } = report.cursor;
-    const { skippedCount, missingAtEndCount } = report.cursor;
-    lines.push(
-      `  shared cursor: ${deliveredCount} delivered, ${redeliveredCount} again, ` +
-        `${unansweredCount} GETs unanswered, ${skippedCount + missingAtEndCount} left out, ` +
-        `${lateCount} that nobody was told of came behind the end`,
-    );
-  }
   lines.push('  the longest pause of each writer, by fault:');
   for (const [fault, byWriter] of Object.entries(report.pauses)) {
     for (const [kind, each] of Object.entries(byWriter)) {

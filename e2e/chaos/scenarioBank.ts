@@ -11,7 +11,8 @@ import { isWalrusError } from '../../client/index.ts';
 import type { Consumer } from '../../client/index.ts';
 import { systemWorld } from '../../client/io/system.ts';
 import { pause, waitFor } from '../../scripts/tools/wait.ts';
-import { bankProblems } from './bankCheck.ts';
+import { judge } from '../history/judge.ts';
+import { buildBankHistories, checkAtomicity } from './bankCheck.ts';
 import type { Outcome } from './bankCheck.ts';
 import { WHOLE_MS_MAX } from '../launcher/cluster.ts';
 import type { Cluster } from '../launcher/cluster.ts';
@@ -41,7 +42,7 @@ export interface BankReport {
 class Cancelled extends Error {}
 
 class Bank {
-  readonly outcomes = new Map<string, Outcome>();
+  readonly outcomes = Array.from({ length: TELLER_COUNT }, (): Outcome[] => []);
   /** When each teller's latest committed transfer began. */
   readonly servedMs = new Array<number>(TELLER_COUNT).fill(0);
   readonly client: Client;
@@ -56,7 +57,7 @@ class Bank {
       const name = `${teller}/${count}`;
       const startMs = performance.now();
       const outcome = await this.#transfer(teller, name, count % ABORT_EVERY !== 0);
-      this.outcomes.set(name, outcome);
+      this.outcomes[teller]?.push(outcome);
       if (outcome === 'committed') this.servedMs[teller] = startMs;
       await pause(LINGER_MS);
     }
@@ -118,7 +119,10 @@ export async function runBank(
     );
     await waitFor('the auditor catches up', SERVED_MS_MAX, () => audited.length >= credits.length);
     say(`${latest.length} of ${debits.length} records are left in the compacted topic`);
-    problems.push(...bankProblems(bank.outcomes, { debits, credits, latest, audited }));
+    const books = { debits, credits, latest, audited };
+    for (const history of buildBankHistories(bank.outcomes, books))
+      problems.push(...judge(history).problems);
+    problems.push(...checkAtomicity(books));
   } catch (error) {
     note(error);
   }
@@ -126,7 +130,7 @@ export async function runBank(
   bank.isOpen = false;
   bank.client.abort();
   const transfers = { committed: 0, aborted: 0, unknown: 0 };
-  for (const outcome of bank.outcomes.values()) transfers[outcome] += 1;
+  for (const outcome of bank.outcomes.flat()) transfers[outcome] += 1;
   return { ok: found.length === 0, faultCount, transfers, problems: found };
 }
 

@@ -6,7 +6,6 @@ import { Load, TOPICS, TOPIC_NAMES } from './load.ts';
 import type { ChaosOptions } from './options.ts';
 import { verify } from './verify.ts';
 import { messageOf } from '../../base/errors.ts';
-import { TROUBLES } from '../load/logCheck.ts';
 import type { NodeProcess } from '../launcher/nodeProcess.ts';
 import { waitFor } from '../../scripts/tools/wait.ts';
 
@@ -50,9 +49,7 @@ export async function runFailover(
     }
     await cluster.waitUntilReady();
     await load.finish();
-    const { problems: found, troubles } = await verify(cluster, load);
-    problems.push(...found);
-    if (TROUBLES.some((name) => troubles[name] > 0)) problems.push(JSON.stringify(troubles));
+    problems.push(...(await verify(cluster, load)).problems);
   } catch (error) {
     problems.push(messageOf(error));
   }

@@ -4,20 +4,19 @@
  */
 import { SeededRandom } from '../../base/system/random.ts';
 import { messageOf } from '../../base/errors.ts';
+import type { Verdict } from '../history/judge.ts';
 import { WHOLE_MS_MAX } from '../launcher/cluster.ts';
 import { doFault } from './faults.ts';
 import type { DoneFault } from './faults.ts';
-import { Load, TOPIC_NAMES } from './load.ts';
+import { Load, RETAINED_TOPIC, TOPIC_NAMES } from './load.ts';
 import type { FaultRun } from './longFaults.ts';
 import type { ChaosOptions } from './options.ts';
 import { planFaults } from './plan.ts';
 import type { PlannedFault } from './plan.ts';
 import { makeReport } from './report.ts';
 import type { Report } from './report.ts';
-import { RETAINED_TOPIC } from './retained.ts';
 import { reachLevel } from './upgrade.ts';
 import { verify } from './verify.ts';
-import type { Verification } from './verify.ts';
 import { pause, waitFor } from '../../scripts/tools/wait.ts';
 
 /** After them every segment must get all its copies again before the next fault. */
@@ -38,7 +37,7 @@ export async function runFaults(
   const load = new Load(cluster, { producersCount: options.producers, hasRetained });
   const faults: DoneFault[] = [];
   const failures: string[] = [];
-  let verification: Verification | null = null;
+  let verification: Verdict | null = null;
   let segmentsCount = 0;
   const startMs = performance.now();
   let loadMs = 0;

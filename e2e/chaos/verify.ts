@@ -1,67 +1,45 @@
-/** After the faults: reads every topic through every node and compares it with the ledgers. */
+/** After the faults: reads every topic through every node and judges its history. */
+import type { Reader } from '../history/history.ts';
+import type { Verdict } from '../history/judge.ts';
 import type { Cluster } from '../launcher/cluster.ts';
-import { checkCursor } from './cursorCheck.ts';
-import type { CursorFindings } from './cursorCheck.ts';
-import { keyOf } from './cursorReader.ts';
 import type { Load } from './load.ts';
-import { TOPICS, TOPIC_NAMES } from './load.ts';
+import { RETAINED_TOPIC, TOPICS, TOPIC_NAMES } from './load.ts';
 import { checkSpaceReturns } from './longFaults.ts';
-import { RETAINED_TOPIC } from './retained.ts';
-import type { RetainedReader } from './retained.ts';
-import { TROUBLES } from '../load/logCheck.ts';
-import type { Trouble } from '../load/logCheck.ts';
 import { verifyTopic } from '../load/verifyTopic.ts';
+import type { TopicToVerify } from '../load/verifyTopic.ts';
 
-export interface Verification {
-  /** Over all topics and nodes. */
-  readonly troubles: Record<Trouble, number>;
-  readonly cursor: CursorFindings;
-  /** Records read, by topic. */
-  readonly recordsCounts: Record<string, number>;
-  /** Everything that is wrong, in words. */
-  readonly problems: string[];
-}
-
-export async function verify(cluster: Cluster, load: Load): Promise<Verification> {
-  const troubles = Object.fromEntries(TROUBLES.map((name) => [name, 0])) as Record<Trouble, number>;
-  const recordsCounts: Record<string, number> = {};
-  const problems: string[] = [];
-  const offsets = new Map<number, number>();
+export async function verify(cluster: Cluster, load: Load): Promise<Verdict> {
+  const { ledgers, retained } = load;
   const nodes = cluster.nodes.map(({ nodeId, clientAddress: address }) => {
     return { name: `node ${nodeId}`, address };
   });
-  const { retained } = load;
-  for (const topic of retained === null ? TOPIC_NAMES : [...TOPIC_NAMES, RETAINED_TOPIC]) {
-    const found = await verifyTopic({
-      topic,
-      nodes,
-      ledgers: load.ledgers.filter((ledger) => ledger.topic === topic),
-      startOffset: topic === RETAINED_TOPIC ? (retained?.keptFrom ?? 0) : 0,
-      onRecord: ({ offset, name }) => {
-        if (topic === TOPICS.text && name !== null) offsets.set(keyOf(name), offset);
-      },
-    });
-    for (const name of TROUBLES) troubles[name] += found.troubles[name];
-    problems.push(...found.problems);
-    recordsCounts[topic] = found.recordsCount;
-  }
-  const cursor = checkCursor(load.reader.events, offsets, (key) => load.isAcknowledged(key));
-  if (cursor.skippedCount + cursor.missingAtEndCount + cursor.foreignCount > 0) {
-    problems.push(...cursor.examples);
-  }
-  if (retained !== null) problems.push(...(await retentionProblems(cluster, load, retained)));
-  return { troubles, cursor, recordsCounts, problems };
+  const verdict: Verdict = { problems: [], notes: [] };
+  const add = async (topic: string, rest: Partial<TopicToVerify> = {}): Promise<void> => {
+    const { problems, notes, recordsCount } = await verifyTopic({ topic, nodes, ledgers, ...rest });
+    verdict.problems.push(...problems);
+    verdict.notes.push(`${topic}: ${recordsCount} records read through every node`, ...notes);
+  };
+  const cursor: Reader = {
+    name: 'the shared cursor',
+    events: load.reader.events,
+    isCursor: true,
+    allowed: ['redelivered'], // after a crash
+  };
+  for (const topic of TOPIC_NAMES)
+    await add(topic, { readers: topic === TOPICS.text ? [cursor] : [] });
+  if (retained === null) return verdict;
+  await add(RETAINED_TOPIC, {
+    readers: [{ name: 'the consumer', events: retained.events }],
+    startOffset: load.retainedFrom,
+    isOffsetSequence: true, // its only writer is idempotent
+  });
+  verdict.problems.push(...(await checkSpaceReturns(cluster, estimateRetainedBytes(load))));
+  return verdict;
 }
 
-/** What its reader saw, and whether the topic's space returns. */
-async function retentionProblems(
-  cluster: Cluster,
-  load: Load,
-  { problems, keptFrom }: RetainedReader,
-): Promise<string[]> {
-  const ledger = load.ledgers.find(({ topic }) => topic === RETAINED_TOPIC);
+function estimateRetainedBytes({ ledgers, retainedFrom }: Load): number {
+  const ledger = ledgers.find(({ topic }) => topic === RETAINED_TOPIC);
   const { acknowledgedBytes = 0, acknowledgedCount = 0 } = ledger ?? {};
-  const leftPart = (acknowledgedCount - keptFrom) / Math.max(1, acknowledgedCount);
-  const logBytes = Math.floor(acknowledgedBytes * leftPart);
-  return [...problems, ...(await checkSpaceReturns(cluster, logBytes))];
+  const leftPart = (acknowledgedCount - retainedFrom) / Math.max(1, acknowledgedCount);
+  return Math.floor(acknowledgedBytes * leftPart);
 }

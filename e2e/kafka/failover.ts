@@ -19,10 +19,9 @@ function say(line: string): void {
 async function tryGroup(client: KafkaClient, place: GroupPlace): Promise<Outcome> {
   const { name } = client;
   try {
-    const { writtenCount, repeatsCount, pausesMs, problems } = await groupTrial(client, place);
+    const { writtenCount, notes, pausesMs, problems } = await groupTrial(client, place);
     const pauses = pausesMs.map((each) => `${(each / 1000).toFixed(1)} s`).join(' and ');
-    const repeats = `${repeatsCount} came again after the last commit`;
-    say(`${name}: ${writtenCount} records written and read; ${repeats}; read on after ${pauses}`);
+    say([`${name}: ${writtenCount} records; resumed after ${pauses}`, ...notes].join('; '));
     return { name, problems };
   } catch (error) {
     return { name, problems: [messageOf(error)] };

@@ -1,16 +1,18 @@
 /**
- * One client writes, and two members of a group read, while the coordinator of the group and the
+ * One client writes numbers, and two members of a group read, while their coordinator and the
  * leader of a partition are killed and come back.
  */
 import path from 'node:path';
 import { isWalrusError } from '../../client/index.ts';
 import type { Client } from '../../client/index.ts';
+import type { Anomaly, History, Outcome, ReadEvent } from '../history/history.ts';
+import { judge } from '../history/judge.ts';
+import { parseNumber } from '../history/numbers.ts';
 import type { Cluster } from '../launcher/cluster.ts';
 import type { NodeProcess } from '../launcher/nodeProcess.ts';
 import { pause, waitFor } from '../../scripts/tools/wait.ts';
 import { ClientProcess } from './clientProcess.ts';
 import { coordinatorOf } from './coordinator.ts';
-import { Deliveries } from './deliveries.ts';
 import { recordIn, valueIn } from './groupClients.ts';
 import type { KafkaClient } from './groupClients.ts';
 
@@ -28,7 +30,7 @@ const EXIT_MS_MAX = 60_000;
 
 export interface GroupReport {
   readonly writtenCount: number;
-  readonly repeatsCount: number;
+  readonly notes: readonly string[];
   /** How long the group took to read on after each death. */
   readonly pausesMs: readonly number[];
   readonly problems: readonly string[];
@@ -56,7 +58,8 @@ class GroupTrial {
   readonly #place: GroupPlace;
   readonly #topic: string;
   readonly #group: string;
-  readonly #deliveries = new Deliveries();
+  readonly #events: ReadEvent[] = [];
+  readonly #received = new Set<string>();
   readonly #processes: ClientProcess[] = [];
   readonly #sent: string[] = [];
   readonly #acknowledged: string[] = [];
@@ -77,7 +80,7 @@ class GroupTrial {
     const members = Array.from({ length: MEMBERS }, () => this.#startMember());
     const producer = this.#startProducer();
     const written = this.#write(producer);
-    const watched = this.#watchPositions();
+    const watched = this.#watchCommits();
     await this.#readOn(members);
     const pausesMs: number[] = [];
     for (const [what, find] of [
@@ -97,17 +100,35 @@ class GroupTrial {
     this.#isWriting = false;
     await written;
     const unanswered = await this.#endProducer(producer);
-    const all = (): boolean => this.#deliveries.missing(this.#acknowledged).length === 0;
-    const missing = await this.#settles(all);
+    const endMs = performance.now() + STEP_MS_MAX;
+    const isAllRead = (): boolean => this.#acknowledged.every((each) => this.#received.has(each));
+    while (!isAllRead() && performance.now() < endMs) await pause(ASK_EVERY_MS);
     this.#isWatching = false;
     await watched;
-    const { repeatsCount, problems } = this.#deliveries;
+    const { problems, notes } = judge(this.#buildHistory());
     return {
       writtenCount: this.#acknowledged.length,
-      repeatsCount,
+      notes,
       pausesMs,
-      problems: [...problems, ...unanswered, ...missing],
+      problems: [...problems, ...unanswered],
     };
+  }
+
+  #buildHistory(): History {
+    const outcomes = this.#sent.map((): Outcome => 'unknown');
+    for (const value of this.#acknowledged) {
+      const { sequence } = parseNumber(value);
+      if (sequence < 0) throw new Error(`"${value}" was acknowledged, but never sent`);
+      while (outcomes.length < sequence) outcomes.push('unknown');
+      outcomes[sequence] = 'acknowledged';
+    }
+    // An endless producer does not report the records that are in flight when it stops.
+    if (this.#client.isEndless === true)
+      outcomes.push(...new Array<Outcome>(UNREAD_MAX).fill('unknown'));
+    // The members' outputs reach this process in no fixed order.
+    const allowed: Anomaly[] = ['redelivered', 'reordered', 'gap'];
+    const readers = [{ name: 'the group', events: this.#events, allowed }];
+    return { topic: this.#topic, writers: [{ id: 0, outcomes }], readers };
   }
 
   #start(command: readonly string[], role: string, onLine: (line: string) => void): ClientProcess {
@@ -123,7 +144,10 @@ class GroupTrial {
     const member = this.#processes.length;
     return this.#start(command, `member-${member}`, (line) => {
       const record = recordIn(line);
-      if (record !== null) this.#deliveries.add(record, member);
+      if (record === null) return;
+      const { value, partition, offset } = record;
+      this.#events.push({ ...parseNumber(value), partition, offset, member });
+      this.#received.add(value);
     });
   }
 
@@ -141,8 +165,8 @@ class GroupTrial {
     while (this.#isWriting && !producer.hasEnded) {
       await pause(WRITE_EVERY_MS);
       const count = this.#sent.length;
-      if (count - this.#deliveries.count >= UNREAD_MAX) continue;
-      const value = `${this.#client.name}-${count}`;
+      if (count - this.#received.size >= UNREAD_MAX) continue;
+      const value = String(count);
       this.#sent.push(value);
       producer.write(`key-${count}\t${value}`);
     }
@@ -160,23 +184,13 @@ class GroupTrial {
     return unanswered === 0 ? [] : [`${unanswered} records have no answer`];
   }
 
-  async #settles(isDone: () => boolean): Promise<string[]> {
-    try {
-      await waitFor('all is read', STEP_MS_MAX, isDone);
-      return [];
-    } catch {
-      const missing = this.#deliveries.missing(this.#acknowledged);
-      return [`${missing.length} acknowledged records are missing, such as ${missing[0] ?? ''}`];
-    }
-  }
-
   /** Waits until the group has read new records. @throws {DeadlineError} */
   async #readOn(members: readonly ClientProcess[]): Promise<void> {
-    const until = this.#deliveries.count + STEP_RECORDS;
+    const until = this.#received.size + STEP_RECORDS;
     await waitFor(`${this.#group} read ${STEP_RECORDS} records`, STEP_MS_MAX, () => {
       const ended = members.find(({ hasEnded }) => hasEnded);
       if (ended !== undefined) throw new Error(`a member has ended: see ${ended.logFile}`);
-      return this.#deliveries.count >= until;
+      return this.#received.size >= until;
     });
   }
 
@@ -192,13 +206,17 @@ class GroupTrial {
     return found as unknown as NodeProcess;
   }
 
-  async #watchPositions(): Promise<void> {
+  async #watchCommits(): Promise<void> {
+    let previous: ReadEvent[] = [];
     while (this.#isWatching) {
       await pause(ASK_EVERY_MS);
       try {
-        const positions = await this.#place.client.admin.listGroupOffsets(this.#group);
-        const next = positions.map(({ partition, offset }) => [partition, offset ?? 0] as const);
-        this.#deliveries.committed(new Map(next));
+        const offsets = await this.#place.client.admin.listGroupOffsets(this.#group);
+        // By now, all has arrived that the members printed before the previous commits.
+        this.#events.push(...previous);
+        previous = offsets.map(({ partition, offset }) => {
+          return { type: 'committed', partition, offset: offset ?? 0 };
+        });
       } catch (error) {
         if (!isWalrusError(error)) throw error; // nobody has committed yet, or a node dies
       }

@@ -1,22 +1,18 @@
 /** Numbered records of one topic, which a user writes to a WalrusCluster and reads back. */
-import { randomBytes } from 'node:crypto';
 import { KIB } from '../../base/units.ts';
 import { Client } from '../../client/client.ts';
+import type { ReadRecord } from '../history/history.ts';
+import { assertValid } from '../history/judge.ts';
+import { buildHistory } from '../history/numbers.ts';
 import { addressesIn } from '../kube/spec.ts';
 import { PodNames } from '../load/podNames.ts';
+import { encodeRecord, identifyRecord } from '../load/record.ts';
 import type { TestedCluster } from './testedCluster.ts';
 
 export const TOPIC = 'cargo';
 export const USER = 'shop';
 export const GROUP = 'billing';
 export const RECORD_BYTES = 64 * KIB;
-
-/** Each value is another window of it, so none compresses, and no two are equal. */
-const NOISE = randomBytes(2 * RECORD_BYTES);
-
-function valueOf(index: number): Buffer {
-  return NOISE.subarray(index, index + RECORD_BYTES);
-}
 
 /** Connects as USER. */
 export async function asUser<T>(
@@ -54,18 +50,19 @@ export async function write(
   topic = TOPIC,
 ): Promise<void> {
   const producer = await client.producer({ topic });
-  for (let index = from; index < to; index += 1) await producer.sendValue(valueOf(index));
+  for (let sequence = from; sequence < to; sequence += 1)
+    await producer.sendValue(encodeRecord({ writer: 0, sequence }, RECORD_BYTES));
   await producer.close();
 }
 
-/** Counts all records. @throws {Error} at the first that is not the next one written. */
+/** Counts all records. @throws {Error} unless all up to the last are there, once and in order. */
 export async function readAll(client: Client, topic = TOPIC): Promise<number> {
-  let count = 0;
-  for await (const { offset, value } of await client.consumer({ topic, until: 'latest' })) {
-    if (value === null || !valueOf(count).equals(value))
-      throw new Error(`offset ${offset} is not record ${count}`);
-    count += 1;
-  }
+  const events: ReadRecord[] = [];
+  for await (const { offset, value } of await client.consumer({ topic, until: 'latest' }))
+    events.push(identifyRecord(value?.length === RECORD_BYTES ? value : null, offset));
+  const count = events.reduce((most, { sequence }) => Math.max(most, sequence + 1), 0);
+  // A restore may skip offsets.
+  assertValid(buildHistory(topic, count, [{ name: 'the log', events, allowed: ['gap'] }]));
   return count;
 }
 

@@ -72,10 +72,9 @@ async function checkWhole(clients: LoadClients): Promise<void> {
   const { failures, readers } = await clients.stopReading();
   expect(failures).toEqual([]);
   const nodes = [{ name: 'sea-1', address: `${(await sea.pod(1)).status.podIP}:9091` }];
-  for (const { topic, nextOffset } of readers) {
-    const ledgers = clients.ledgers.filter((ledger) => ledger.topic === topic);
-    const found = await verifyTopic({ topic, nodes, ledgers, onRecord: () => undefined });
-    expect(found).toMatchObject({ problems: [], endOffset: nextOffset });
+  for (const { topic, ...prefix } of readers) {
+    const found = await verifyTopic({ topic, nodes, ledgers: clients.ledgers, prefixes: [prefix] });
+    expect(found).toMatchObject({ problems: [], recordsCount: prefix.count });
   }
 }
 

@@ -5,9 +5,10 @@
 import { Client } from '../../client/client.ts';
 import type { ClientWorld } from '../../client/world.ts';
 import { pause } from '../../scripts/tools/wait.ts';
+import { hashPrefix } from '../history/history.ts';
+import type { Prefix } from '../history/history.ts';
 import type { Ledger } from './ledger.ts';
 import { LogReader } from './logReader.ts';
-import type { ReaderOutcome } from './readerCheck.ts';
 import { BinaryWriter, TextWriter } from './writers.ts';
 import type { Acknowledgement } from './writers.ts';
 
@@ -43,7 +44,8 @@ export interface ClientsPlan {
 /** What became of the readers, and of what failed. */
 export interface ClientsOutcome {
   readonly sent: readonly { readonly writer: number; readonly count: number }[];
-  readonly readers: readonly ReaderOutcome[];
+  /** Only hashes, since a pod's log would not hold all records. */
+  readonly readers: readonly (Prefix & { readonly topic: string })[];
   /** Of the client library: none is the promise. */
   readonly failures: readonly string[];
   /** PUTs that were refused or whose connection was lost: nobody tries them again. */
@@ -138,9 +140,10 @@ export class LoadClients {
   #outcome(): ClientsOutcome {
     return {
       sent: this.ledgers.map(({ writer, sentCount: count }) => ({ writer, count })),
-      readers: this.readers.map(({ topic, digest }) => {
-        return { topic, nextOffset: digest.nextOffset, digest: digest.hex() };
-      }),
+      readers: this.readers.map(({ topic, events }) => ({
+        topic,
+        ...hashPrefix(`the consumer at ${this.plan.addresses[0] ?? ''}`, events),
+      })),
       failures: this.failures,
       failedPuts: this.#writers.reduce(
         (sum, writer) => sum + (writer instanceof TextWriter ? writer.uncertainCount : 0),

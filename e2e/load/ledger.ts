@@ -1,6 +1,6 @@
-/**
- * What one writer sent and what was acknowledged to it: the truth that the logs are compared with.
- */
+/** Records what one writer sent, and when it was acknowledged. */
+import { isAcknowledged } from '../history/history.ts';
+import type { Outcome, Writer } from '../history/history.ts';
 
 /** Acknowledgements further apart than this are a pause. */
 export const PAUSE_MS_MIN = 100;
@@ -18,19 +18,13 @@ export interface Pause {
  */
 export type Delivery = 'exactlyOnce' | 'uncertain';
 
-const UNKNOWN_OFFSET = -1;
-
 export class Ledger {
   readonly writer: number;
   readonly kind: string;
   readonly topic: string;
   readonly delivery: Delivery;
   readonly pauses: Pause[] = [];
-  /**
-   * By sequence: undefined = not acknowledged, -1 = acknowledged without an offset, else the
-   * offset.
-   */
-  readonly #acknowledged: (number | undefined)[] = [];
+  readonly #outcomes: Outcome[] = [];
   #acknowledgedCount = 0;
   #acknowledgedBytes = 0;
   #lastAckMs: number | null = null;
@@ -44,7 +38,7 @@ export class Ledger {
   }
 
   get sentCount(): number {
-    return this.#acknowledged.length;
+    return this.#outcomes.length;
   }
 
   get acknowledgedCount(): number {
@@ -62,7 +56,7 @@ export class Ledger {
 
   /** Takes the next sequence for a record that is about to be sent. */
   next(): number {
-    return this.#acknowledged.push(undefined) - 1;
+    return this.#outcomes.push('unknown') - 1;
   }
 
   acknowledge(
@@ -74,10 +68,10 @@ export class Ledger {
       readonly offset?: number;
     },
   ): void {
-    if (this.#acknowledged[sequence] !== undefined) {
+    if (isAcknowledged(this.#outcomes[sequence])) {
       throw new Error(`record ${sequence} of writer ${this.writer} is acknowledged twice`);
     }
-    this.#acknowledged[sequence] = ack.offset ?? UNKNOWN_OFFSET;
+    this.#outcomes[sequence] = ack.offset ?? 'acknowledged';
     this.#acknowledgedCount += 1;
     this.#acknowledgedBytes += ack.sizeBytes;
     this.#lastAckedSentMs = Math.max(this.#lastAckedSentMs, ack.sentMs);
@@ -88,13 +82,9 @@ export class Ledger {
     this.#lastAckMs = ack.nowMs;
   }
 
-  isAcknowledged(sequence: number): boolean {
-    return this.#acknowledged[sequence] !== undefined;
-  }
-
-  /** null when the record is not acknowledged, or the writer was not told where it is. */
-  offsetOf(sequence: number): number | null {
-    const offset = this.#acknowledged[sequence];
-    return offset === undefined || offset === UNKNOWN_OFFSET ? null : offset;
+  /** Its part of the topic's history. */
+  get history(): Writer {
+    const isIdempotent = this.delivery === 'exactlyOnce';
+    return { id: this.writer, outcomes: this.#outcomes, isIdempotent };
   }
 }

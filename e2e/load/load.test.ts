@@ -1,11 +1,10 @@
 import { describe, expect, test } from '@jest/globals';
 import fs from 'node:fs/promises';
+import { UNKNOWN_RECORD } from '../history/history.ts';
 import { latencyOf, longestPauseMs } from './latency.ts';
-import { Ledger } from './ledger.ts';
-import { LogDigest } from './logReader.ts';
 import { POD_MAIN, podFiles } from './podFiles.ts';
 import { acknowledgedLine, endLine, parsePodOutput } from './podLines.ts';
-import { ReaderCheck } from './readerCheck.ts';
+import { encodeRecord, identifyRecord } from './record.ts';
 
 const PLAN = {
   addresses: ['sea:9091'],
@@ -23,7 +22,7 @@ describe('what clients in a pod say', () => {
       { writer: 3, count: 1 },
       { writer: 4, count: 3 },
     ],
-    readers: [{ topic: 't', nextOffset: 3, digest: 'ab' }],
+    readers: [{ topic: 't', name: 'consumer', count: 3, hash: 'ab' }],
     failures: ['the consumer of t failed: it is late'],
     failedPuts: 1,
   };
@@ -41,7 +40,8 @@ describe('what clients in a pod say', () => {
     const [text, binary] = ledgers;
     expect([text?.delivery, text?.sentCount, text?.acknowledgedCount]).toEqual(['uncertain', 1, 1]);
     expect([binary?.delivery, binary?.sentCount]).toEqual(['exactlyOnce', 3]);
-    expect([0, 1, 2].map((sequence) => binary?.offsetOf(sequence))).toEqual([7, null, 9]);
+    expect(binary?.history).toEqual({ id: 4, isIdempotent: true, outcomes: [7, 'unknown', 9] });
+    expect(text?.history).toEqual({ id: 3, isIdempotent: false, outcomes: ['acknowledged'] });
     expect(samples.map(({ writer, tookMs }) => [writer, tookMs])).toEqual([
       [4, 12.5],
       [3, 12.5],
@@ -96,55 +96,11 @@ describe('latencyOf() and longestPauseMs()', () => {
   });
 });
 
-test('LogDigest differs by offset, value and absence of a value', () => {
-  const digestOf = (offset: number, value: Uint8Array | null): string => {
-    const digest = new LogDigest();
-    digest.add(offset, value);
-    return digest.hex();
-  };
-  const byte = Uint8Array.of(1);
-  const digests = [digestOf(0, byte), digestOf(1, byte), digestOf(0, Uint8Array.of(2))];
-  digests.push(digestOf(0, new Uint8Array()), digestOf(0, null));
-  expect(new Set(digests).size).toBe(5);
-});
-
-describe('ReaderCheck', () => {
-  /**
-   * @param log - A letter for each record: an acknowledged `P`UT, another `p`UT, or a record of
-   *   a producer with an answer (`B`) or without (`b`).
-   * @param got - What the consumer got.
-   */
-  function problemsOf(log: string, got: string): string[] {
-    const ledgers = (['uncertain', 'exactlyOnce'] as const).map(
-      (delivery, writer) => new Ledger(writer, { kind: 'any', topic: 't', delivery }),
-    );
-    const digest = new LogDigest();
-    got.split('').forEach((letter, offset) => digest.add(offset, Buffer.from(letter)));
-    const reader = { topic: 't', nextOffset: digest.nextOffset, digest: digest.hex() };
-    const check = new ReaderCheck([reader], ledgers);
-    log.split('').forEach((letter, offset) => {
-      const ledger = ledgers['Pp'.includes(letter) ? 0 : 1]!;
-      const sequence = ledger.next();
-      if ('PB'.includes(letter))
-        ledger.acknowledge(sequence, { sentMs: 0, nowMs: 0, sizeBytes: 1 });
-      check.add(offset, Buffer.from(letter), { writer: ledger.writer, sequence });
-    });
-    return check.problems();
-  }
-
-  test.each(['PpBpp', 'PpBp', 'PpB'])('lets only unacknowledged PUTs follow %s', (got) => {
-    expect(problemsOf('PpBpp', got)).toEqual([]);
-  });
-
-  test.each(['BP', 'BB', 'Bb', 'BpP'])('finds a consumer that ends early in %s', (log) => {
-    expect(problemsOf(log, 'B')).toEqual([
-      `a consumer of t ended at 1, but should have got records up to ${log.length}`,
-    ]);
-  });
-
-  test.each(['BBp', 'BB', 'BPpp'])('finds a consumer that got %s instead of BPp', (got) => {
-    expect(problemsOf('BPp', got)).toEqual([
-      `a consumer of t got other records up to ${got.length} than the log has`,
-    ]);
-  });
+test('identifies an intact record, but no damaged or empty one', () => {
+  const id = { writer: 3, sequence: 5 };
+  const bytes = encodeRecord(id, 40);
+  expect(identifyRecord(bytes, 7)).toEqual({ type: 'record', ...id, offset: 7, sizeBytes: 40 });
+  bytes[39]! ^= 1;
+  for (const value of [bytes, new Uint8Array(), null])
+    expect(identifyRecord(value)).toMatchObject(UNKNOWN_RECORD);
 });

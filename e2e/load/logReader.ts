@@ -1,43 +1,28 @@
-/**
- * A consumer of one topic that takes every record in turn: in the end it must have got what the log
- * holds.
- */
-import { createHash } from 'node:crypto';
+/** A consumer that follows a topic during the faults, and records what it receives. */
 import { messageOf } from '../../base/errors.ts';
 import { Client } from '../../client/client.ts';
 import { isWalrusError } from '../../client/index.ts';
-import type { Consumer } from '../../client/index.ts';
+import type { Consumer, SkippedRecords } from '../../client/index.ts';
 import type { ClientWorld } from '../../client/world.ts';
-
-/** Of the records of a log from its beginning: their offsets and values. */
-export class LogDigest {
-  readonly #hash = createHash('sha256');
-  /** The offset after the last record. */
-  nextOffset = 0;
-
-  add(offset: number, value: Uint8Array | null): void {
-    this.#hash.update(`${offset} ${value?.length ?? '-'} `).update(value ?? '');
-    this.nextOffset = offset + 1;
-  }
-
-  hex(): string {
-    return this.#hash.copy().digest('hex');
-  }
-}
+import type { ReadEvent } from '../history/history.ts';
+import { identifyRecord } from './record.ts';
 
 export interface LogReaderOptions {
   readonly world: ClientWorld;
   readonly addresses: readonly string[];
   readonly topic: string;
+  /** Records may be deleted before they are read. */
+  readonly hasRetention?: boolean;
 }
 
 export class LogReader {
   readonly topic: string;
-  readonly digest = new LogDigest();
+  readonly events: ReadEvent[] = [];
   /** Why it gave up, when it did. */
   failure: string | null = null;
   readonly #options: LogReaderOptions;
   #consumer: Consumer | null = null;
+  #nextOffset = 0;
   #endOffset = Infinity;
 
   constructor(options: LogReaderOptions) {
@@ -47,14 +32,21 @@ export class LogReader {
 
   /** Reads until the end that it is told. */
   async run(): Promise<void> {
-    const { world, addresses, topic } = this.#options;
+    const { world, addresses, topic, hasRetention = false } = this.#options;
     const client = new Client(world, { addresses, clientName: 'load-reader' });
+    const onSkipped = ({ from, to }: SkippedRecords): void => {
+      this.events.push({ type: 'deleted', from, to });
+      this.#nextOffset = to;
+    };
     try {
-      this.#consumer = await client.consumer({ topic });
-      while (this.digest.nextOffset < this.#endOffset) {
+      this.#consumer = await client.consumer(hasRetention ? { topic, onSkipped } : { topic });
+      while (this.#nextOffset < this.#endOffset) {
         const { value: batch } = await this.#consumer.batches().next();
         if (batch === undefined) return;
-        batch.forEach((record) => this.digest.add(record.offset, record.value()));
+        batch.forEach((record) => {
+          this.events.push(identifyRecord(record.value(), record.offset));
+          this.#nextOffset = record.offset + 1;
+        });
       }
     } catch (error) {
       const code = isWalrusError(error) ? `${error.code}: ` : '';
@@ -67,7 +59,7 @@ export class LogReader {
   /** Makes it end once it has read everything before this offset. */
   endAt(endOffset: number): void {
     this.#endOffset = endOffset;
-    if (this.digest.nextOffset >= endOffset) this.stop();
+    if (this.#nextOffset >= endOffset) this.stop();
   }
 
   stop(): void {

@@ -14,7 +14,6 @@ import { latencyOf, longestPauseMs, sampleOf, wallMs } from './latency.ts';
 import type { Latency, Sample, Window } from './latency.ts';
 import type { Ledger } from './ledger.ts';
 import { PodNames } from './podNames.ts';
-import { ReaderCheck } from './readerCheck.ts';
 import { verifyTopic } from './verifyTopic.ts';
 
 const CLIENT_PORT = 9091;
@@ -190,22 +189,12 @@ export class VerifiedLoad {
     const nodes = await nodePlaces(this.#options);
     const problems: string[] = [];
     let recordsCount = 0;
+    const ledgers = sides.flatMap((side) => side.ledgers);
+    const readers = sides.flatMap(({ outcome }) => outcome.readers);
     for (const topic of this.#outside.plan.topics) {
-      const ledgers = sides.flatMap((side) => side.ledgers).filter((each) => each.topic === topic);
-      const readers = sides.flatMap(({ outcome }) => outcome.readers);
-      const check = new ReaderCheck(
-        readers.filter((each) => each.topic === topic),
-        ledgers,
-      );
-      const found = await verifyTopic({
-        topic,
-        nodes,
-        ledgers,
-        onRecord: ({ node, offset, value, name }) => {
-          if (node === nodes[0]) check.add(offset, value, name);
-        },
-      });
-      problems.push(...found.problems, ...check.problems());
+      const prefixes = readers.filter((each) => each.topic === topic);
+      const found = await verifyTopic({ topic, nodes, ledgers, prefixes });
+      problems.push(...found.problems);
       recordsCount += found.recordsCount;
     }
     if (recordsCount === 0) problems.push('nothing was read back');

@@ -7,6 +7,9 @@ import { supports } from '../../base/cluster/features.ts';
 import { SOFTWARE_VERSION } from '../../base/version.ts';
 import { connect, isWalrusError } from '../../client/index.ts';
 import type { Client } from '../../client/index.ts';
+import type { Reader } from '../history/history.ts';
+import { assertValid } from '../history/judge.ts';
+import { buildHistory, parseNumber } from '../history/numbers.ts';
 import { finishUpgrade } from '../launcher/adminPort.ts';
 import { Cluster, WHOLE_MS_MAX } from '../launcher/cluster.ts';
 import { reachLevel } from '../chaos/upgrade.ts';
@@ -44,11 +47,11 @@ async function send(client: Client, signal: AbortSignal, onRound: () => void): P
   return count;
 }
 
-async function valuesThrough(address: string, topic: string): Promise<string[]> {
+async function readThrough(address: string, topic: string): Promise<Reader> {
   const client = await connect({ addresses: [address] });
   const values = await valuesOf(client, topic);
   await client.close();
-  return values;
+  return { name: address, events: values.map((value) => parseNumber(value)) };
 }
 
 const RULE = { principal: 'ann', resource: 'topic', name: TOPIC, operation: 'Read' } as const;
@@ -162,9 +165,9 @@ async function upgrade(
   const verified = Object.entries(all).map(async ([topic, load]) => {
     const count = await load(stop.signal, () => rounds.set(topic, (rounds.get(topic) ?? 0) + 1));
     expect(count).toBeGreaterThan(topic === TOPIC ? 5 * WINDOW : 5);
-    const wanted = Array.from({ length: count }, (_, i) => String(i));
-    for (const address of cluster.addresses)
-      expect(await valuesThrough(address, topic)).toEqual(wanted);
+    const readers: Reader[] = [];
+    for (const address of cluster.addresses) readers.push(await readThrough(address, topic));
+    assertValid(buildHistory(topic, count, readers));
   });
   const rolled = rollAll().finally(() => stop.abort());
   // No node may be started after the test has ended.

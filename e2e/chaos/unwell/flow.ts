@@ -1,4 +1,6 @@
 /** When each number went into one path through the cluster, and when it came out. Pure. */
+import type { Anomaly, ReadRecord, Reader } from '../../history/history.ts';
+import { parseNumber } from '../../history/numbers.ts';
 
 /** Number N goes to partition N modulo this. The applications have the same constant. */
 export const PARTITION_COUNT = 6;
@@ -8,7 +10,7 @@ export class Flow {
   readonly #isOrdered: boolean;
   /** The first arrival of each number. Groups and queues may deliver it again. */
   readonly #arrivedMs = new Map<number, number>();
-  #violation: string | null = null;
+  readonly #events: ReadRecord[] = [];
 
   /** @param sentMs - By number. Its owner appends to it. */
   constructor(sentMs: readonly number[], isOrdered: boolean) {
@@ -16,9 +18,10 @@ export class Flow {
     this.#isOrdered = isOrdered;
   }
 
-  /** The first arrival that should not have been. */
-  get violation(): string | null {
-    return this.#violation;
+  toReader(name: string): Reader {
+    // Without offsets, a redelivery looks like a duplicate. `checkStored` finds real ones.
+    const allowed: Anomaly[] = this.#isOrdered ? ['duplicate'] : ['duplicate', 'reordered'];
+    return { name, events: this.#events, allowed };
   }
 
   get missingCount(): number {
@@ -26,13 +29,8 @@ export class Flow {
   }
 
   arrived(number: number, atMs: number): void {
-    if (this.#sentMs[number] === undefined) {
-      this.#violation ??= `${number} was aborted or never sent`;
-      return;
-    }
-    const previous = number - PARTITION_COUNT;
-    if (this.#isOrdered && previous >= 0 && !this.#arrivedMs.has(previous))
-      this.#violation ??= `${number} arrived before ${previous}`;
+    this.#events.push(identifyNumber(number, this.#sentMs.length));
+    if (this.#sentMs[number] === undefined) return;
     if (!this.#arrivedMs.has(number)) this.#arrivedMs.set(number, atMs);
   }
 
@@ -49,10 +47,7 @@ export class Flow {
   }
 }
 
-/** Why a topic does not have each of `count` numbers once and in order; null if it has. */
-export function storageProblem(stored: readonly number[], count: number): string | null {
-  const flow = new Flow(new Array<number>(count).fill(0), true);
-  for (const number of stored) flow.arrived(number, 0);
-  if (flow.missingCount > 0) return `${flow.missingCount} records are missing`;
-  return flow.violation ?? (stored.length > count ? `${stored.length - count} duplicates` : null);
+/** Turns a number that was read into an event of a history. */
+export function identifyNumber(number: number, sentCount: number): ReadRecord {
+  return { ...parseNumber(String(number), sentCount), partition: number % PARTITION_COUNT };
 }

@@ -2,6 +2,8 @@
 import os from 'node:os';
 import path from 'node:path';
 import { pause } from '../../../scripts/tools/wait.ts';
+import { judge } from '../../history/judge.ts';
+import { buildHistory } from '../../history/numbers.ts';
 import { afflict } from './faults.ts';
 import type { Fault, Patient } from './faults.ts';
 import { Application } from './application.ts';
@@ -104,12 +106,10 @@ async function settle(applications: readonly Application[]): Promise<void> {
     await pause(SEND_EVERY_MS);
 }
 
-function violationsOf({ name, flows, process }: Application): string[] {
+function violationsOf({ name, topic, sentCount, flows, process }: Application): string[] {
   if (process.hasEnded) return [`${name} ended: ${process.logTail}`];
-  return [...flows].flatMap(([flow, { violation, missingCount }]) => [
-    ...(violation === null ? [] : [`${name} ${flow}: ${violation}`]),
-    ...(missingCount === 0 ? [] : [`${name} ${flow}: ${missingCount} never arrived`]),
-  ]);
+  const readers = [...flows].map(([kind, flow]) => flow.toReader(kind));
+  return judge(buildHistory(topic, sentCount, readers)).problems;
 }
 
 function measure({ name, flows }: Application, startMs: number, endMs: number): FlowResult[] {

@@ -1,17 +1,21 @@
 /** The scenario's own checks must notice what they are there for. */
 import { expect, test } from '@jest/globals';
+import { checkHistory } from '../../history/check.ts';
+import { buildHistory } from '../../history/numbers.ts';
 import { parseOptions } from '../options.ts';
-import { Flow, storageProblem } from './flow.ts';
+import { Flow } from './flow.ts';
 import { isInconclusive, problemsOf, tableOf } from './verdict.ts';
 
 test.each([
-  [[1, 0, 2, 3, 4, 6, 5], null],
-  [[0, 1, 2, 3, 4, 5], '1 records are missing'],
-  [[6, 0, 1, 2, 3, 4, 5], '6 arrived before 0'],
-  [[0, 1, 2, 3, 4, 5, 6, 6], '1 duplicates'],
-  [[0, 1, -1, 2, 3, 4, 5, 6], '-1 was aborted or never sent'],
-])('storageProblem() of %j is %s', (stored, problem) => {
-  expect(storageProblem(stored, 7)).toBe(problem);
+  [[1, 0, 2, 3, 4, 6, 5], []],
+  [[0, 1, 2, 3, 4, 5], [{ anomaly: 'lost', isAllowed: false }]],
+  [[6, 0, 1, 2, 3, 4, 5], [{ anomaly: 'reordered', isAllowed: false }]],
+  [[0, 1, 2, 3, 4, 5, 6, 6], [{ anomaly: 'duplicate', isAllowed: true }]],
+  [[0, 1, -1, 2, 3, 4, 5, 6], [{ anomaly: 'corrupt', isAllowed: false }]],
+])('an ordered flow of %j has the findings %j', (numbers, findings) => {
+  const flow = new Flow(new Array<number>(7).fill(0), true);
+  for (const number of numbers) flow.arrived(number, 0);
+  expect(checkHistory(buildHistory('t', 7, [flow.toReader('records')]))).toMatchObject(findings);
 });
 
 test('a flow times first arrivals, and never takes a lack of them for speed', () => {

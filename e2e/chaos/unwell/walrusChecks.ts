@@ -5,12 +5,15 @@ import { isWalrusError } from '../../../base/errors.ts';
 import { connect, connectText } from '../../../client/index.ts';
 import type { Finding } from '../../../protocol/admin/doctor/finding.ts';
 import { pause, waitFor } from '../../../scripts/tools/wait.ts';
+import type { ReadRecord } from '../../history/history.ts';
+import { judge } from '../../history/judge.ts';
+import { buildHistory } from '../../history/numbers.ts';
 import { ClientProcess } from '../../kafka/clientProcess.ts';
 import { WALRUS } from '../../launcher/nodeProcess.ts';
 import type { Patient } from './faults.ts';
 import { TOPIC_FLOWS } from './application.ts';
 import type { Application } from './application.ts';
-import { storageProblem } from './flow.ts';
+import { identifyNumber } from './flow.ts';
 import type { Host } from './hosts.ts';
 
 export const RETURN_TOPIC = 'returned';
@@ -82,11 +85,11 @@ export async function checkStored(host: Host, application: Application): Promise
   const client = await connect({ addresses: [host.clientAddress] });
   const check = async (flow: string): Promise<string[]> => {
     const topic = `${application.topic}.${flow}`;
-    const stored: number[] = [];
+    const { sentCount } = application;
+    const events: ReadRecord[] = [];
     for await (const { key } of await client.consumer({ topic, until: 'latest' }))
-      stored.push(Number(key?.toString()));
-    const problem = storageProblem(stored, application.sentCount);
-    return problem === null ? [] : [`topic ${topic}: ${problem}`];
+      events.push(identifyNumber(Number(key?.toString()), sentCount));
+    return judge(buildHistory(topic, sentCount, [{ name: 'the log', events }])).problems;
   };
   return (await Promise.all(TOPIC_FLOWS.map(check)).finally(() => client.abort())).flat();
 }

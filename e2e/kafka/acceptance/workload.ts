@@ -1,5 +1,6 @@
 /** One application at work: a topic and a producer for each mode, and a group that reads them. */
 import path from 'node:path';
+import type { Anomaly } from '../../history/history.ts';
 import type { Cluster } from '../../launcher/cluster.ts';
 import { pause, waitFor } from '../../../scripts/tools/wait.ts';
 import { ClientProcess } from '../clientProcess.ts';
@@ -8,8 +9,7 @@ import { recordIn } from '../groupClients.ts';
 import type { Outcome } from '../outcome.ts';
 import { PARTITIONS } from './applications.ts';
 import type { Application, Mode } from './applications.ts';
-import { Ledger } from './ledger.ts';
-import type { Anomaly } from './ledger.ts';
+import { Recorder } from './recorder.ts';
 
 const MEMBERS = 2;
 /** Of each topic. There are enough keys for each client's partitioner to use all partitions. */
@@ -31,7 +31,7 @@ export interface Phase {
 interface Stream {
   readonly topic: string;
   readonly mode: Mode;
-  readonly ledger: Ledger;
+  readonly recorder: Recorder;
 }
 
 export class Workload {
@@ -53,7 +53,7 @@ export class Workload {
     this.#streams = application.modes.map((mode) => ({
       topic: `${application.name}-${mode}`,
       mode,
-      ledger: new Ledger(),
+      recorder: new Recorder(),
     }));
   }
 
@@ -85,11 +85,11 @@ export class Workload {
 
   /** Waits until the group receives records that each producer has yet to send. */
   async progress(): Promise<void> {
-    const goals = this.#acknowledged.map((each) => ({ ...each, count: each.ledger.producedCount }));
-    for (const { topic, ledger, count } of goals) {
+    const goals = this.#acknowledged.map((each) => ({ ...each, count: each.recorder.producedCount }));
+    for (const { topic, recorder, count } of goals) {
       await waitFor(`records flow through ${topic}`, WAIT_MS_MAX, () => {
         expectRunning(this.#consumers);
-        return ledger.producedCount - ledger.pendingCount > count;
+        return recorder.producedCount - recorder.pendingCount > count;
       });
     }
   }
@@ -119,37 +119,34 @@ export class Workload {
   #receive(line: string): void {
     const record = recordIn(line);
     if (record === null) return;
-    this.#streams.find(({ topic }) => topic === record.topic)?.ledger.receive(record);
+    this.#streams.find(({ topic }) => topic === record.topic)?.recorder.receive(record);
   }
 
   async #runStream(stream: Stream, phase: Phase): Promise<Outcome> {
-    const { topic, mode, ledger } = stream;
-    const recordsBefore = ledger.producedCount;
+    const { topic, mode, recorder } = stream;
+    const recordsBefore = recorder.producedCount;
     const rolloversCount = await this.#produce(stream, phase);
     const endMs = performance.now() + WAIT_MS_MAX;
-    while (ledger.pendingCount > 0 && performance.now() < endMs) {
+    while (recorder.pendingCount > 0 && performance.now() < endMs) {
       expectRunning(this.#consumers);
       await pause(phase.tickMs);
     }
     const allowed = phase.restartsNodes ? this.#allowedInRestart(mode) : [];
-    const found = ledger.settle();
-    const texts = (isAllowed: boolean): string[] =>
-      found
-        .filter(({ anomaly }) => allowed.includes(anomaly) === isAllowed)
-        .map(({ text }) => text);
-    const counts = `${ledger.producedCount - recordsBefore} records, ${rolloversCount} rollovers`;
-    const note = [counts, ...texts(true)].join('; ');
-    return { name: `${topic} ${phase.name}`, note, problems: texts(false) };
+    // Transaction markers take offsets, and a record in a gap would count as lost.
+    const { problems, notes } = recorder.endPhase(topic, [...allowed, 'gap']);
+    const counts = `${recorder.producedCount - recordsBefore} records, ${rolloversCount} rollovers`;
+    const note = [counts, ...notes].join('; ');
+    return { name: `${topic} ${phase.name}`, note, problems };
   }
 
   /** What a lost connection also causes on Kafka. */
   #allowedInRestart(mode: Mode): Anomaly[] {
-    const allowed: Anomaly[] = mode === 'idempotent' ? [] : ['duplicated', 'reordered'];
+    const allowed: Anomaly[] = mode === 'idempotent' ? [] : ['duplicate', 'reordered'];
     return this.#application.rejoinsOnDisconnect === true ? [...allowed, 'redelivered'] : allowed;
   }
 
   /** @returns the number of rollovers while the producer ran. */
-  async #produce({ topic, mode, ledger }: Stream, phase: Phase): Promise<number> {
+  async #produce({ topic, mode, recorder }: Stream, phase: Phase): Promise<number> {
     const command = this.#application.produce(this.#servers, topic, mode);
     if (phase.restartsNodes) command.push(...(this.#application.restartArguments ?? []));
     const before = await this.#segmentsCount(topic);
@@ -160,16 +157,16 @@ export class Workload {
     );
     let fedMs = performance.now();
     const feeder = setInterval(() => {
-      if (ledger.pendingCount >= PENDING_MAX) return;
+      if (recorder.pendingCount >= PENDING_MAX) return;
       fedMs = performance.now();
-      const values = Array.from({ length: phase.recordsPerTick }, () => ledger.next());
+      const values = Array.from({ length: phase.recordsPerTick }, () => recorder.next());
       producer.write(values.map((value) => `key-${value % this.#shape.keys}\t${value}`).join('\n'));
     }, phase.tickMs).unref();
     let rolloversCount = 0;
     while (!phase.isOver(rolloversCount)) {
       expectRunning([producer, ...this.#consumers]);
       if (performance.now() - fedMs > WAIT_MS_MAX) {
-        throw new Error(`${topic} has stalled with ${ledger.pendingCount} records missing`);
+        throw new Error(`${topic} has stalled with ${recorder.pendingCount} records missing`);
       }
       await pause(LOOK_EVERY_MS);
       rolloversCount = (await this.#segmentsCount(topic)) - before;
