@@ -51,7 +51,7 @@ test(
       await waitFor('the node serves', WAIT_MS_MAX, () => node.isReady());
     };
     const run = async (line: string): Promise<string> => {
-      const { code, out, err } = await walrus(address, line.split(' '));
+      const { code, out, err } = await walrus(address, line);
       return `${code} ${out}${err}`.trim();
     };
 

@@ -3,7 +3,7 @@ import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { connect } from '../../client/index.ts';
 import type * as Api from '../../client/index.ts';
 import { type TestCluster, startCluster } from '../../cli/dev/index.ts';
-import { walrus } from './walrus.ts';
+import { runChecked, walrus } from './walrus.ts';
 
 const START_MS_MAX = 120_000;
 let cluster: TestCluster;
@@ -24,9 +24,8 @@ afterAll(async () => {
 }, START_MS_MAX);
 
 async function run(line: string): Promise<string> {
-  const outcome = await walrus(cluster.addresses.join(','), line.split(' '));
-  expect(outcome).toMatchObject({ code: 0 });
-  return outcome.out + outcome.err;
+  const { out, err } = await runChecked(cluster.addresses.join(), line);
+  return out + err;
 }
 
 test('users, ACLs and quotas', async () => {

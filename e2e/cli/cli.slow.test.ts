@@ -432,7 +432,7 @@ test('users and ACLs, from the command line to the metadata', async () => {
   const file = path.join(sharedDirectory, 'password');
   fs.writeFileSync(file, '\uFEFFsecret\r\n');
   const run = async (line: string): Promise<string> => {
-    const { code, out, err } = await walrus(address, line.split(' '));
+    const { code, out, err } = await walrus(address, line);
     return `${code} ${out}${err}`.replaceAll(/ +/g, ' ').trim();
   };
   expect(await run(`user create alice --new-password-file ${file}`)).toBe('0 Created user alice');

@@ -27,7 +27,7 @@ afterAll(async () => {
 /** Without an answer, it runs as in a script. */
 function run(line: string, answer?: string): Promise<Outcome> {
   const ask = answer === undefined ? undefined : () => Promise.resolve(answer);
-  return walrus(node.address, line.split(' '), ask);
+  return walrus(node.address, line, ask);
 }
 
 async function expectDeclined(line: string, warning: string): Promise<void> {

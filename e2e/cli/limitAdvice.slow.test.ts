@@ -25,7 +25,7 @@ afterAll(async () => {
 
 /** Each of these returns the error, or '' after a success. */
 async function run(line: string): Promise<string> {
-  const { code, out, err } = await walrus(node.address, line.split(' '));
+  const { code, out, err } = await walrus(node.address, line);
   return code === 0 ? '' : out + err;
 }
 
@@ -72,7 +72,7 @@ async function follow(error: string, sizeBytes: number): Promise<void> {
     .exec(error)![1]!
     .replace('TOPIC', 'large')
     .replace('SIZE', `${sizeBytes}`);
-  const { err } = await walrus(node.address, line.split(' '));
+  const { err } = await walrus(node.address, line);
   const flag = /raise (--[\w-]+) to (\w+)/.exec(err + error);
   if (flag !== null) await node.restart(flag.slice(1));
 }

@@ -7,7 +7,7 @@ import path from 'node:path';
 import { afterAll, expect, test } from '@jest/globals';
 import { Cluster } from '../launcher/cluster.ts';
 import { reachLevel } from '../chaos/upgrade.ts';
-import { walrus } from './walrus.ts';
+import { runChecked, walrus } from './walrus.ts';
 
 const LIMIT_MS = 180_000;
 const root = fs.mkdtempSync(path.join(os.tmpdir(), 'walrus-mirror-check-'));
@@ -27,9 +27,7 @@ async function start(): Promise<Cluster> {
 }
 
 async function run(cluster: Cluster, line: string, exitCode = 0): Promise<string> {
-  const outcome = await walrus(cluster.addresses.join(), line.split(' '));
-  expect(outcome).toEqual({ ...outcome, code: exitCode });
-  return outcome.out;
+  return (await runChecked(cluster.addresses.join(), line, exitCode)).out;
 }
 
 test(

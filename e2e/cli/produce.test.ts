@@ -32,7 +32,7 @@ beforeEach(() => {
 });
 
 function run(line: string) {
-  return walrus(cluster.addresses.join(), line.split(' '));
+  return walrus(cluster.addresses.join(), line);
 }
 
 /** Without given addresses, as in a shell. @returns the exit code and all output. */

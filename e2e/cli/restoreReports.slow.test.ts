@@ -7,7 +7,7 @@ import { connect } from '../../client/index.ts';
 import { waitFor } from '../../scripts/tools/wait.ts';
 import { createNode } from '../launcher/nodeProcess.ts';
 import type { NodeProcess } from '../launcher/nodeProcess.ts';
-import { walrus } from './walrus.ts';
+import { runChecked, walrus } from './walrus.ts';
 
 const WITHIN_MS = 60_000;
 
@@ -30,8 +30,7 @@ test(
     const failures: string[] = [];
     const node = await createNode(logDir, 1, { onUnexpectedEnd: (message) => failures.push(message) });
     const run = async (line: string, exitCode = 0): Promise<string> => {
-      const { code, out, err } = await walrus(node.clientAddress, line.split(' '));
-      expect({ code, err }).toEqual({ code: exitCode, err });
+      const { out, err } = await runChecked(node.clientAddress, line, exitCode);
       return out + err;
     };
     const report = `cluster restore --restore-from ${store}`;

@@ -9,7 +9,7 @@ import type { Client } from '../../client/index.ts';
 import { waitFor } from '../../scripts/tools/wait.ts';
 import { Cluster } from '../launcher/cluster.ts';
 import { RELEASES, checkOut, isKnown } from '../upgrade/released.ts';
-import { walrus } from './walrus.ts';
+import { runChecked, walrus } from './walrus.ts';
 
 const LIMIT_MS = 120_000;
 jest.setTimeout(LIMIT_MS);
@@ -20,9 +20,7 @@ let client: Client;
 
 /** @returns the output of a command that succeeds. */
 async function run(line: string): Promise<string> {
-  const { code, out, err } = await walrus(cluster.addresses.join(), line.split(' '));
-  expect(code === 0 ? '' : err).toBe('');
-  return out;
+  return (await runChecked(cluster.addresses.join(), line)).out;
 }
 
 function fileWith(text: string): string {

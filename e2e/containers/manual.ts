@@ -3,12 +3,12 @@ import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import path from 'node:path';
 import { CommandError } from '../../scripts/tools/commands.ts';
-import { pause } from '../../scripts/tools/wait.ts';
+import { retry } from '../../scripts/tools/wait.ts';
 import { ROOT } from './images.ts';
 
 const PAGE = fs.readFileSync(path.join(ROOT, 'docs', 'hosts.md'), 'utf8');
 const RETRY_MS = 2000;
-const ATTEMPTS_MAX = 45;
+const SUCCESS_MS_MAX = 180_000;
 
 /** Returns the first block with these words. */
 export function blockWith(words: string): string {
@@ -20,12 +20,7 @@ export function blockWith(words: string): string {
 
 /** Repeats a command until it succeeds, as a user does while the nodes start. */
 export async function eventually(command: () => Promise<string>): Promise<string> {
-  for (let attempt = 1; ; attempt += 1) {
-    try {
-      return await command();
-    } catch (error) {
-      if (!(error instanceof CommandError) || attempt === ATTEMPTS_MAX) throw error;
-      await pause(RETRY_MS);
-    }
-  }
+  const isRetriable = (error: unknown): boolean => error instanceof CommandError;
+  const options = { deadlineMs: SUCCESS_MS_MAX, everyMs: RETRY_MS, isRetriable };
+  return await retry('the command succeeds', options, command);
 }

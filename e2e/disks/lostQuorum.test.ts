@@ -12,7 +12,7 @@ import { Cluster } from '../launcher/cluster.ts';
 import type { NodeProcess } from '../launcher/nodeProcess.ts';
 import { NODE_COMMAND } from '../launcher/nodeProcess.ts';
 import { waitFor } from '../../scripts/tools/wait.ts';
-import { walrus } from '../cli/walrus.ts';
+import { runChecked, waitForOutput, walrus } from '../cli/walrus.ts';
 import { RELEASES, checkOut, isKnown } from '../upgrade/released.ts';
 
 const TEST_MS_MAX = 300_000;
@@ -32,15 +32,11 @@ afterEach(async () => {
 }, TEST_MS_MAX);
 
 async function ok(node: NodeProcess, ...args: string[]): Promise<string> {
-  const { code, out, err } = await walrus(node.clientAddress, args);
-  if (code !== 0) throw new Error(`walrus ${args.join(' ')}: ${err}`);
-  return out;
+  return (await runChecked(node.clientAddress, args)).out;
 }
 
 async function until(node: NodeProcess, args: string[], wanted: RegExp): Promise<void> {
-  await waitFor(`${args.join(' ')} says ${wanted.source}`, WAIT_MS_MAX, async () =>
-    wanted.test((await walrus(node.clientAddress, args)).out),
-  );
+  await waitForOutput(node.clientAddress, args, wanted, 'stdout');
 }
 
 function recover(...flags: string[]): ReturnType<typeof walrus> {

@@ -6,7 +6,7 @@ import os from 'node:os';
 import path from 'node:path';
 import { waitFor } from '../../scripts/tools/wait.ts';
 import { Cluster } from '../launcher/cluster.ts';
-import { walrus } from '../cli/walrus.ts';
+import { waitForOutput, walrus } from '../cli/walrus.ts';
 import type { Outcome } from '../cli/walrus.ts';
 import { WALRUS } from '../launcher/nodeProcess.ts';
 
@@ -23,14 +23,11 @@ afterAll(async () => {
 }, TEST_MS_MAX);
 
 function run(line: string): Promise<Outcome> {
-  return walrus(cluster.addresses.join(), line.split(' '));
+  return walrus(cluster.addresses.join(), line);
 }
 
 async function until(line: string, wanted: RegExp): Promise<void> {
-  await waitFor(`${line} says ${wanted.source}`, WAIT_MS_MAX, async () => {
-    const { out, err } = await run(line);
-    return wanted.test(out + err);
-  });
+  await waitForOutput(cluster.addresses.join(), line, wanted);
 }
 
 async function untilLostGaugeIs(count: number): Promise<void> {

@@ -4,7 +4,7 @@ import path from 'node:path';
 import { connect, isWalrusError } from '../../client/index.ts';
 import type { Admin, Client } from '../../client/index.ts';
 import { messageOf } from '../../base/errors.ts';
-import { DeadlineError, pause, waitFor } from '../../scripts/tools/wait.ts';
+import { retry, waitFor } from '../../scripts/tools/wait.ts';
 import { createNodes } from './nodeProcess.ts';
 import type { NodeOptions, NodeProcess } from './nodeProcess.ts';
 
@@ -152,21 +152,10 @@ export class Cluster {
     );
   }
 
-  /** Asks the cluster until it does it. @throws {DeadlineError} */
+  /** Retries an admin request until it succeeds. @throws {DeadlineError} */
   async insist<T>(what: string, ask: (admin: Admin) => Promise<T>): Promise<T> {
-    const endMs = performance.now() + WHOLE_MS_MAX;
-    for (;;) {
-      try {
-        return await ask(this.#client.admin);
-      } catch (error) {
-        if (!isWalrusError(error)) throw error;
-        const why = `${error.code}: ${messageOf(error)}`;
-        if (performance.now() > endMs) {
-          throw new DeadlineError(`not within ${WHOLE_MS_MAX} ms: ${what}: ${why}`);
-        }
-      }
-      await pause(RETRY_MS);
-    }
+    const options = { deadlineMs: WHOLE_MS_MAX, everyMs: RETRY_MS, isRetriable: isWalrusError };
+    return await retry(what, options, () => ask(this.#client.admin));
   }
 
   async #ask(question: () => Promise<number | null>): Promise<NodeProcess | null> {

@@ -8,7 +8,7 @@ import path from 'node:path';
 import { testInFull } from '../../base/testing/testInFull.ts';
 import { Cluster, WHOLE_MS_MAX } from '../launcher/cluster.ts';
 import { waitFor } from '../../scripts/tools/wait.ts';
-import { walrus } from '../cli/walrus.ts';
+import { waitForOutput, walrus } from '../cli/walrus.ts';
 import { WALRUS } from '../launcher/nodeProcess.ts';
 
 const TEST_MS_MAX = 180_000;
@@ -54,14 +54,8 @@ function testAt(names: string, max: number, body: () => Promise<void>): void {
 }
 
 async function run(line: string): Promise<string> {
-  const { out, err } = await walrus(cluster.addresses.join(','), line.split(' '));
+  const { out, err } = await walrus(cluster.addresses.join(','), line);
   return out + err;
-}
-
-async function until(line: string, wanted: string): Promise<void> {
-  await waitFor(`${line} says ${wanted}`, WHOLE_MS_MAX, async () =>
-    (await run(line)).includes(wanted),
-  );
 }
 
 for (const [name, limit, scope, remedy] of [
@@ -75,13 +69,13 @@ for (const [name, limit, scope, remedy] of [
 ] as const) {
   testAt(name, 5, async () => {
     for (let i = 0; i < 8; i += 1) await cluster.append('orders', 'record');
-    await until('cluster status', 'of its limit of 5 segments');
+    await waitForOutput(cluster.addresses.join(), 'cluster status', 'of its limit of 5 segments');
     const { ports } = (await cluster.metadataLeader())!;
     const metrics = await (await fetch(`http://127.0.0.1:${ports.http}/metrics`)).text();
     expect(metrics).toContain(`walrus_limit_usage_ratio{limit="${limit}"} 1`);
     const { nodeId } = (await cluster.leaderOf('orders'))!;
     for (const line of [`node decommission ${nodeId}`, 'node list', 'doctor']) {
-      await until(line, `orders/0 cannot roll over, because the ${scope} is at its limit of 5`);
+      await waitForOutput(cluster.addresses.join(), line, `orders/0 cannot roll over, because the ${scope} is at its limit of 5`);
     }
     await run(remedy);
     await waitFor('the node has left', WHOLE_MS_MAX, async () => {

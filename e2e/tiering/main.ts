@@ -5,10 +5,9 @@ import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import process from 'node:process';
-import { messageOf } from '../../base/errors.ts';
 import { waitFor } from '../../scripts/tools/wait.ts';
 import { Cluster } from '../launcher/cluster.ts';
-import { walrus } from '../cli/walrus.ts';
+import { runChecked, waitForOutput, walrus } from '../cli/walrus.ts';
 import { WALRUS, createNode } from '../launcher/nodeProcess.ts';
 import type { NodeProcess } from '../launcher/nodeProcess.ts';
 import { createBucket, startSeaweed, writeKeys } from './seaweed.ts';
@@ -48,18 +47,7 @@ interface Nodes {
 }
 
 async function succeeds({ addresses }: Nodes, line: string, ...more: string[]): Promise<string> {
-  const { code, out, err } = await walrus(addresses.join(), [...line.split(' '), ...more]);
-  assert.equal(code, 0, `walrus ${line}: ${err}`);
-  return out;
-}
-
-async function untilSaid({ addresses }: Nodes, line: string, wanted: RegExp): Promise<void> {
-  let said = '';
-  await waitFor(`walrus ${line} says ${String(wanted)}`, WITHIN_MS, async () => {
-    const { out, err } = await walrus(addresses.join(), line.split(' '));
-    said = out + err;
-    return wanted.test(said);
-  }).catch((cause: unknown) => assert.fail(`${messageOf(cause)}: ${said}`));
+  return (await runChecked(addresses.join(), [...line.split(' '), ...more])).out;
 }
 
 async function produce(nodes: Nodes, from: number, to: number): Promise<void> {
@@ -87,16 +75,16 @@ async function original(): Promise<void> {
   });
   running.push({ kill: () => cluster.end() });
   await step('wrong keys and a missing bucket are named, and fixed without a restart', async () => {
-    await untilSaid(cluster, 'doctor', /AccessDenied[^]*credentials are wrong/);
+    await waitForOutput(cluster.addresses.join(), 'doctor', /AccessDenied[^]*credentials are wrong/);
     writeKeys(keysDir);
-    await untilSaid(cluster, 'cluster status', /the bucket does not exist/);
+    await waitForOutput(cluster.addresses.join(), 'cluster status', /the bucket does not exist/);
     await createBucket(server.endpoint, Bucket);
-    await untilSaid(cluster, 'cluster status', /last backup/);
+    await waitForOutput(cluster.addresses.join(), 'cluster status', /last backup/);
   });
   await step('evicted records are read from the bucket', async () => {
     await succeeds(cluster, 'topic create log --segment-bytes 10MiB --local-retention 1s');
     await produce(cluster, 0, 28_000);
-    await untilSaid(cluster, 'topic describe log', /, [1-9]\d+\.\. on the disks/);
+    await waitForOutput(cluster.addresses.join(), 'topic describe log', /, [1-9]\d+\.\. on the disks/);
     await reads(cluster, '--group readers -n 1234', 0, 1234);
     await reads(cluster, '--from 2020-01-01', 0, 28_000);
   });
@@ -180,7 +168,7 @@ async function rehearsal(): Promise<void> {
     const { code, out } = await walrus(first.clientAddress, ['verify', 'log']);
     assert.equal(code, 1);
     assert.match(out, /is missing[^]*is corrupt/);
-    await untilSaid(copy, 'doctor', /missing or corrupt objects/);
+    await waitForOutput(copy.addresses.join(), 'doctor', /missing or corrupt objects/);
   });
 }
 

@@ -30,3 +30,29 @@ export async function waitFor(
     await delay(LOOK_EVERY_MS);
   }
 }
+
+export interface RetryOptions {
+  readonly deadlineMs: number;
+  readonly everyMs: number;
+  /** By default, every error is. */
+  readonly isRetriable?: (error: unknown) => boolean;
+}
+
+/** Repeats a step until it succeeds. @throws {DeadlineError} with the last error as its cause. */
+export async function retry<Result>(
+  what: string,
+  { deadlineMs, everyMs, isRetriable = () => true }: RetryOptions,
+  step: () => Promise<Result>,
+): Promise<Result> {
+  const endMs = performance.now() + deadlineMs;
+  for (;;) {
+    try {
+      return await step();
+    } catch (cause) {
+      if (!isRetriable(cause)) throw cause;
+      const message = `not within ${deadlineMs} ms: ${what}: ${String(cause)}`;
+      if (performance.now() > endMs) throw new DeadlineError(message, { cause });
+    }
+    await delay(everyMs);
+  }
+}

@@ -1,8 +1,7 @@
 /** Prepares a trial with Kafka's protocol, so that both products get the same one. */
 import { assert, assertDefined } from '../../../base/assert.ts';
-import { messageOf } from '../../../base/errors.ts';
 import { KAFKA_ERROR } from '../../../protocol/kafka/errors.ts';
-import { pause } from '../../../scripts/tools/wait.ts';
+import { retry } from '../../../scripts/tools/wait.ts';
 import { Wire } from '../../kafka/wire.ts';
 import type { ApiName, Request, Response } from '../../kafka/wire.ts';
 import type { Patient } from './faults.ts';
@@ -34,17 +33,8 @@ async function send<Name extends ApiName>(
 }
 
 /** Retries a step while the cluster starts, or recovers from the previous fault. */
-async function persist<Result>(step: () => Promise<Result>): Promise<Result> {
-  const endMs = performance.now() + READY_MS_MAX;
-  for (;;) {
-    try {
-      return await step();
-    } catch (cause) {
-      if (performance.now() > endMs)
-        throw new Error(`the cluster is not ready: ${messageOf(cause)}`, { cause });
-      await pause(RETRY_MS);
-    }
-  }
+function whenReady<Result>(step: () => Promise<Result>): Promise<Result> {
+  return retry('the cluster is ready', { deadlineMs: READY_MS_MAX, everyMs: RETRY_MS }, step);
 }
 
 /** Waits until the cluster is complete. @returns the node id of its metadata leader. */
@@ -57,7 +47,7 @@ export function metadataLeader(hosts: readonly Host[]): Promise<number> {
     assert(quorum?.currentVoters.length === hosts.length, 'All nodes must vote');
     return quorum.leaderId;
   };
-  return persist(async () => {
+  return whenReady(async () => {
     const [leaderId = -1, ...rivals] = new Set(await Promise.all(hosts.map(seenBy)));
     assert(leaderId > 0 && rivals.length === 0, 'All nodes must know the leader');
     return leaderId;
@@ -74,7 +64,7 @@ export async function choosePatient(hosts: readonly Host[], hitsLeader: boolean)
 
 /** Waits until all of Kafka's replicas are in sync, and the preferred ones lead. */
 export function restoreLeaders(host: Host): Promise<void> {
-  return persist(async () => {
+  return whenReady(async () => {
     await send(host, 'ElectLeaders', 2, { electionType: 0, topicPartitions: null });
     const { topics } = await send(host, 'Metadata', 9, { topics: null });
     for (const { leaderId, replicaNodes, isrNodes } of topics.flatMap((each) => each.partitions)) {
@@ -89,9 +79,9 @@ export function restoreLeaders(host: Host): Promise<void> {
  * and would make up for the topics that it has missed by leading all of a later one.
  */
 export async function awaitPlacement(host: Host, nodeCount: number): Promise<void> {
-  const existing = await persist(() => send(host, 'Metadata', 9, { topics: null }));
+  const existing = await whenReady(() => send(host, 'Metadata', 9, { topics: null }));
   if (existing.topics.some(({ isInternal }) => !isInternal)) return;
-  await persist(async () => {
+  await whenReady(async () => {
     const name = 'placement';
     const topics = [{ name, numPartitions: PARTITION_COUNT, replicationFactor: 3 }];
     await send(host, 'CreateTopics', 5, { topics });
@@ -104,7 +94,7 @@ export async function awaitPlacement(host: Host, nodeCount: number): Promise<voi
 
 /** Creates a topic, and waits until the victim leads a part of it. */
 export function createTopic(victim: Host, name: string): Promise<void> {
-  return persist(async () => {
+  return whenReady(async () => {
     const topics = [{ name, numPartitions: PARTITION_COUNT, replicationFactor: 3 }];
     await send(victim, 'CreateTopics', 5, { topics });
     const found = await send(victim, 'Metadata', 9, { topics, allowAutoTopicCreation: false });
@@ -117,7 +107,7 @@ export function createTopic(victim: Host, name: string): Promise<void> {
 export async function prepareNames(victim: Host, topic: string): Promise<Names> {
   for (const flow of ['records', 'transactions']) await createTopic(victim, `${topic}.${flow}`);
   const find = (kind: string): Promise<string> =>
-    persist(async () => {
+    whenReady(async () => {
       const { coordinators } = await send(victim, 'FindCoordinator', 4, {
         coordinatorKeys: Array.from({ length: CANDIDATE_COUNT }, (_, i) => `${topic}-${kind}-${i}`),
       });
@@ -125,7 +115,7 @@ export async function prepareNames(victim: Host, topic: string): Promise<Names> 
       return assertDefined(found, `The victim must coordinate a group of ${topic}`).key;
     });
   const workers = await find('workers');
-  await persist(async () => {
+  await whenReady(async () => {
     const configs = [{ name: 'share.auto.offset.reset', value: 'earliest' }];
     const resources = [{ resourceType: GROUP_RESOURCE, resourceName: workers, configs }];
     const { responses } = await send(victim, 'IncrementalAlterConfigs', 1, { resources });

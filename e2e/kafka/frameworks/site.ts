@@ -6,7 +6,7 @@ import path from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import type { Framework } from '../../../scripts/ci/kafkaSuites.ts';
 import { assertDefined } from '../../../base/assert.ts';
-import { pause } from '../../../scripts/tools/wait.ts';
+import { retry } from '../../../scripts/tools/wait.ts';
 import type { Cluster } from '../../launcher/cluster.ts';
 import { ClientProcess, outputOf } from '../clientProcess.ts';
 import { installOne, javaCommand } from '../install.ts';
@@ -118,13 +118,9 @@ export async function eventually<T>(
   look: () => Promise<T>,
   expected: T,
 ): Promise<void> {
-  const endMs = performance.now() + SETTLE_MS_MAX;
-  for (;;) {
-    const found: unknown = await look().catch(String);
-    if (isDeepStrictEqual(found, expected)) return;
-    if (performance.now() > endMs) expectEqual(what, found, expected);
-    await pause(POLL_MS);
-  }
+  await retry(what, { deadlineMs: SETTLE_MS_MAX, everyMs: POLL_MS }, async () => {
+    expectEqual('the result', await look(), expected);
+  });
 }
 
 /** @throws {Error} with both values, from where they differ. */
