@@ -17,14 +17,14 @@ const context: BenchContext = {
 };
 
 describe('statistics', () => {
-  test('medians and percentiles lie between neighbours', () => {
+  test('interpolates medians and percentiles', () => {
     expect(spreadOf([4, 1, 3, 2])).toEqual({ median: 2.5, min: 1, max: 4 });
     const hundred = Float64Array.from({ length: 101 }, (_, i) => i);
     expect([percentile(hundred, 0.5), percentile(hundred, 0.99)]).toEqual([50, 99]);
     expect(percentile([], 0.5)).toBeNaN();
   });
 
-  test('latencies are those that were added, the last ones when there are too many', () => {
+  test('keeps the latest latencies up to its capacity', () => {
     const latencies = new Latencies(10);
     for (const ms of [5, 1, 3]) latencies.add(ms);
     expect(latencies.summary().p50).toBe(3);
@@ -68,7 +68,7 @@ describe('comparisons', () => {
     return { item, order };
   };
 
-  test('take turns, and the ratio is that of the legs of one round', async () => {
+  test('alternate the sides, and take the ratio within each round', async () => {
     const { item, order } = scripted({ targetRatio: 0.8 });
     const result = await compare(item, context);
     expect(order.join('')).toBe('BAABBA');
@@ -88,7 +88,7 @@ describe('comparisons', () => {
   });
 });
 
-test('one leg of Walrus serves all peers, and one that cannot be had is skipped', async () => {
+test('compares one Walrus run with all peers, and skips an unavailable one', async () => {
   const order: string[] = [];
   const notes: string[] = [];
   const leg = (name: string, sample: Sample) => () => {
@@ -150,7 +150,7 @@ test('a limit holds for every value of a measurement', async () => {
   expect(showResults([], [result])).toContain('| `m` | l | 2.00 (1.00-5.00) ms | 4 ms | NO |');
 });
 
-test('options are read, and mistakes are named', () => {
+test('parses options, and reports invalid ones', () => {
   expect(parseOptions(['--only', 'a,b', '--rounds', '2'])).toMatchObject({
     only: ['a', 'b'],
     rounds: 2,

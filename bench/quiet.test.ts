@@ -32,14 +32,14 @@ function machineWith(busyPercent = 0) {
   return { run, summary: () => quiet.summary().join(' ') };
 }
 
-test('a leg is repeated until the host leaves it alone', async () => {
+test('repeats a run until it has little steal time', async () => {
   const { run, summary } = machineWith();
   expect(await run([4, 0])).toBe(1);
   expect(await run([30, 2, 0])).toBe(2);
   expect(summary()).toMatch(/quiet for all 2 runs.*at most 4 %.*that reason: 1\./);
 });
 
-test('of three disturbed attempts, the least disturbed counts, and the leg is named', async () => {
+test('keeps the least disturbed of three attempts, and reports the run', async () => {
   const { run, summary } = machineWith();
   expect(await run([30, 10, 20, 0])).toBe(2);
   expect(summary()).toContain('NOT quiet for 1 of 1 runs (a leg)');

@@ -128,7 +128,7 @@ test.each([
 );
 
 test(
-  'clients that send half a frame, or never read, and stay, harm nobody',
+  'clients that send half a frame or never read do not affect others',
   async () => {
     const { client } = node().ports;
     const stuck = Array.from({ length: 50 }, (_, index) => {
@@ -163,7 +163,7 @@ function start(args: readonly string[], env: Record<string, string> = {}): Promi
   });
 }
 
-test('settings that cannot be are refused before anything starts', async () => {
+test('rejects invalid settings before startup', async () => {
   const file = path.join(directory, 'broken');
   fs.writeFileSync(file, '{broken');
   const cases: readonly (readonly [string[], string])[] = [
@@ -179,7 +179,7 @@ test('settings that cannot be are refused before anything starts', async () => {
 });
 
 test(
-  'a node that cannot start says why, with a code, and ends',
+  'a node that cannot start exits with an error code and a reason',
   async () => {
     const inUse = node();
     const file = path.join(directory, 'file');

@@ -27,7 +27,7 @@ function ledgerOf(
   return ledger;
 }
 
-test('a record comes back as it was, and not when a byte is another', () => {
+test('decodes an encoded record, and detects a changed byte', () => {
   for (const sizeBytes of [12, 13, 1000, 65_536]) {
     const name = { writer: 7, sequence: sizeBytes };
     const bytes = encodeRecord(name, sizeBytes);
@@ -45,14 +45,14 @@ describe('planFaults()', () => {
     return Array.from({ length: 40 }, () => plan.next().value);
   };
 
-  test('gives the same for the same seed, and first one of each kind', () => {
+  test('is deterministic, and begins with one fault of each kind', () => {
     expect(take(5)).toEqual(take(5));
     expect(take(5)).not.toEqual(take(6));
     const first = take(5).slice(0, SHORT_KINDS.length);
     expect(first.map(({ kind }) => kind).sort()).toEqual([...SHORT_KINDS].sort());
   });
 
-  test('upgrades each node before the upgrade is final, and what needs that comes after it', () => {
+  test('upgrades all nodes, then finalizes, then uses new features', () => {
     for (let seed = 0; seed < 20; seed += 1) {
       const kinds = take(seed, EXTRAS).map(({ kind }) => kind);
       const finishAt = kinds.indexOf('finishUpgrade');
@@ -63,7 +63,7 @@ describe('planFaults()', () => {
     }
   });
 
-  test('has the extras of a short run early, and by turns all of them', () => {
+  test('schedules the long faults of a short run early, and rotates them by seed', () => {
     const turns = [0, 1, 2].map((seed) => extrasOf(seed, true));
     expect(turns.flat().sort()).toEqual([...EXTRAS].sort());
     const early = take(2, turns[2]).slice(0, 4);
@@ -73,7 +73,7 @@ describe('planFaults()', () => {
   });
 });
 
-test('a ledger notes pauses, and refuses to count a record twice', () => {
+test('a ledger records pauses, and rejects a second acknowledgement', () => {
   const ledger = ledgerOf(1, 'exactlyOnce', 3, {});
   const ack = (sequence: number, nowMs: number): void =>
     ledger.acknowledge(sequence, { sentMs: nowMs - 1, nowMs, sizeBytes: 1, offset: sequence });
@@ -85,7 +85,7 @@ test('a ledger notes pauses, and refuses to count a record twice', () => {
   expect(() => ack(2, 4001)).toThrow('acknowledged twice');
 });
 
-test('distributionOf() of few and of none', () => {
+test('distributionOf() handles small and empty samples', () => {
   expect(distributionOf([3, 1, 2])).toEqual({ count: 3, p50: 2, p90: 3, max: 3 });
   expect(distributionOf([])).toEqual({ count: 0, p50: 0, p90: 0, max: 0 });
 });
@@ -104,7 +104,7 @@ describe('makeReport()', () => {
     failures: [],
   };
 
-  test('is a success when all is there and enough was done', () => {
+  test('passes without anomalies and with enough activity', () => {
     expect(makeReport(good).ok).toBe(true);
     expect(showReport(makeReport(good))).toContain('chaos: ok');
   });
@@ -123,7 +123,7 @@ describe('makeReport()', () => {
   });
 });
 
-test('parseOptions() reads, has defaults, and says what is wrong', () => {
+test('parseOptions() applies defaults, and reports invalid values', () => {
   expect(parseOptions(['--short', '--seed', '9'], 0)).toMatchObject({ seconds: 40, seed: 9 });
   expect(parseOptions([], 123)).toMatchObject({ seconds: 60, seed: 123, scenario: 'faults' });
   expect(parseOptions(['--seconds', 'x', '--nodes', '2'], 0)).toBe(

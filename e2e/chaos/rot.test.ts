@@ -67,7 +67,7 @@ async function metric(node: NodeProcess, line: string): Promise<number> {
 }
 
 testInFull(
-  'a node whose disk has rotted serves the same records, and has the same bytes of its own in the end',
+  'a node with a corrupt disk serves correct records, and repairs its replicas',
   async () => {
     const cluster = await startCluster();
     const [one, two, three] = cluster.nodes as [NodeProcess, NodeProcess, NodeProcess];

@@ -113,7 +113,7 @@ async function run(...args: string[]): Promise<{ code: number | null; said: stri
 }
 
 testInFull(
-  'a cluster begins once, on the disk that was named, whatever dies meanwhile',
+  'a cluster bootstraps only once, on the named disk, despite crashes',
   async () => {
     const pods = await Pods.create();
     const [first, second, third] = pods.nodes as [NodeProcess, NodeProcess, NodeProcess];
@@ -169,7 +169,7 @@ async function untilWell(pods: Pods): Promise<void> {
 }
 
 testInFull(
-  'nodes are restarted one after the other, each drained before, and the leader last',
+  'a rolling restart drains each node first, and restarts the leader last',
   async () => {
     const pods = await Pods.create();
     for (const node of pods.nodes) pods.start(node);
@@ -226,7 +226,7 @@ testInFull(
 );
 
 testInFull(
-  'three voters become five once there are five nodes, and do without any two; five become three again',
+  'voters grow from three to five, survive two failures, and shrink to three',
   async () => {
     const pods = await Pods.create(5);
     const firstThree = pods.nodes.slice(0, 3);

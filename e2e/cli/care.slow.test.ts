@@ -67,7 +67,7 @@ function flipByte(dataDir: string): void {
 }
 
 test(
-  'verify finds a byte that has changed on one disk; the cluster then repairs the copy',
+  'verify finds a corrupt byte, and the cluster repairs the replica',
   async () => {
     const cluster = await startCluster();
     await fill(cluster);
@@ -113,7 +113,7 @@ test(
 );
 
 testInFull(
-  'doctor says what is wrong, whichever port answers, with all nodes, two and one',
+  'doctor reports problems through either port, with three, two and one nodes up',
   async () => {
     const cluster = await startCluster();
     const [one, two, three] = cluster.nodes as [NodeProcess, NodeProcess, NodeProcess];

@@ -157,7 +157,7 @@ test(
 );
 
 testInFull(
-  'the tools of a checkout have a help, too',
+  'the development tools support --help',
   async () => {
     for (const tool of ['node/sim/main.ts', 'e2e/chaos/main.ts', 'bench/main.ts']) {
       const child = spawn(process.execPath, [tool, '--help'], {
@@ -177,7 +177,7 @@ testInFull(
 );
 
 test(
-  'a node that is told to join at a client port says so',
+  'a node reports that --join names a client port',
   async () => {
     const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'walrus-cli-'));
     cleanups.push(() => fs.rmSync(directory, { recursive: true, force: true }));
@@ -192,7 +192,7 @@ test(
 );
 
 test(
-  'produce that waits for its input is ended by an interrupt, and what is whole is stored',
+  'an interrupt ends a produce that waits for input, and complete lines are stored',
   async () => {
     await walrus(address, ['register', 'typed']);
     const child = spawn(process.execPath, [WALRUS, 'produce', 'typed', '--addr', address]);
@@ -255,7 +255,7 @@ testInFull(
 );
 
 test(
-  'records and batches fit what the node takes, or are refused at once',
+  'records and batches stay within the size limits, or are rejected at once',
   async () => {
     await walrus(address, ['topic', 'create', 'large']);
     const input = lines(0, 50_000);
@@ -279,7 +279,7 @@ test(
 );
 
 testInFull(
-  'without a quorum what is there is read, and then the end is not known',
+  'without a quorum, consume reads the stored records and reports that the end is unknown',
   async () => {
     const cluster = await startCluster(3);
     const [one = ''] = cluster.addresses;
@@ -323,7 +323,7 @@ testInFull(
 );
 
 test(
-  'a group goes on behind deleted records, and can be sent elsewhere',
+  'a group continues after deleted records, and its offsets can be reset',
   async () => {
     await walrus(address, ['topic', 'create', 'behind']);
     await produce(address, 'behind', lines(0, 10));
@@ -377,7 +377,7 @@ test(
 );
 
 testInFull(
-  'what operators ask of a cluster is done, may be repeated, and is refused with a code',
+  'admin commands work, are idempotent, and fail with error codes',
   async () => {
     const cluster = await startCluster(3);
     const [one = ''] = cluster.addresses;

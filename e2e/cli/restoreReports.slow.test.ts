@@ -23,7 +23,7 @@ async function produceTwo({ clientAddress }: NodeProcess): Promise<void> {
 }
 
 test(
-  'no report calls a damaged backup whole, and the advice repairs it',
+  'no report calls a damaged backup intact, and the advice repairs it',
   async () => {
     const logDir = fs.mkdtempSync(path.join(os.tmpdir(), 'walrus-reports-'));
     const store = fs.mkdtempSync(path.join(logDir, 'store-'));
@@ -66,7 +66,7 @@ test(
 );
 
 test(
-  '`cluster restore` names its form of a flag of `topic restore`',
+  '`cluster restore` suggests its own flag for one of `topic restore`',
   async () => {
     const { code, err } = await walrus('', ['cluster', 'restore', '--backup=1-2']);
     expect(code).toBe(2);

@@ -45,7 +45,7 @@ test('every block of TypeScript has its output', () => {
 });
 
 test.each(examples().map((example, index) => [index + 1, example] as const))(
-  'example %i does what it says',
+  'example %i prints its documented output',
   async (index, { source, output }) => {
     const file = path.join(folder, `example-${index}.mts`);
     const [address = ''] = cluster.addresses;

@@ -51,7 +51,7 @@ describe('the API server', () => {
   }
 
   test.each(['walrus-cluster', 'production', 'development', 'one-host', 'topics', 'users'])(
-    'takes the example %s',
+    'accepts the example %s',
     async (name) => {
       const file = path.join(ROOT, 'crds', 'examples', `${name}.yaml`);
       const args = ['create', '--dry-run=server', '--validate=strict', '-f', file];
@@ -59,15 +59,15 @@ describe('the API server', () => {
     },
   );
 
-  describe.each(DEFINITIONS)('asked about $kind,', ({ kind, creations, changes }) => {
-    test.each(creations)('decides on a new %j', async ({ name, spec, refusal }) => {
+  describe.each(DEFINITIONS)('for $kind', ({ kind, creations, changes }) => {
+    test.each(creations)('validates a new %j', async ({ name, spec, refusal }) => {
       const create = ['create', '--dry-run=server', '--validate=strict', '-f', '-'];
       const answer = await answerTo(create, objectOf(kind, spec, name));
       if (refusal === undefined) expect(answer).toBe('');
       else expect(answer).toContain(refusal);
     });
 
-    test.each(changes)('decides on a change %j', async ({ before, patch, refusal }) => {
+    test.each(changes)('validates the change %j', async ({ before, patch, refusal }) => {
       changed += 1;
       const name = `sea-${changed}`;
       expect(await answerTo(['create', '-f', '-'], objectOf(kind, before, name))).toBe('');

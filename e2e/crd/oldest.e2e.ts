@@ -23,7 +23,7 @@ test('the oldest version is the one that the chart and the manual name', async (
 });
 
 describe.each(DEFINITIONS)(
-  'the API server of the oldest Kubernetes, asked about $kind,',
+  'the API server of the oldest Kubernetes, for $kind',
   ({ kind, definition, creations, changes }) => {
     const cases = [...creations, ...changes].map((asked, index) => [asked, index] as const);
     let refusals: Refusals;
@@ -38,11 +38,11 @@ describe.each(DEFINITIONS)(
       ]);
     }, BUILD_MS_MAX);
 
-    test('takes the definition', () => {
+    test('accepts the CRD', () => {
       expect(refusals.definition).toEqual([]);
     });
 
-    test.each(cases)('decides on %j', ({ refusal }, index) => {
+    test.each(cases)('validates %j', ({ refusal }, index) => {
       const answer = refusals.writes[index];
       expect(answer).toEqual(refusal === undefined ? [] : expect.anything());
       expect(answer?.join('\n')).toContain(refusal ?? '');

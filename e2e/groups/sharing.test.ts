@@ -75,7 +75,7 @@ async function shares(): Promise<string> {
 }
 
 testInFull(
-  'a member takes over from one that was killed, and reads again only what was not saved',
+  'a member takes over from a killed one, and rereads only uncommitted records',
   async () => {
     await cluster.insist('create a topic', (admin) =>
       admin.createTopic({ name: 'orders', partitions: PARTITIONS, ifNotExists: true }),

@@ -66,7 +66,7 @@ describe('the chart', () => {
       cluster instanceof LocalCluster ? path.join(pathsOf(cluster.spec.dir).bin, 'helm') : 'helm';
   });
 
-  test('has nothing that helm lint minds', async () => {
+  test('passes helm lint', async () => {
     expect(await run(binary, ['lint', '--strict', CHART])).toContain('0 chart(s) failed');
   });
 
@@ -78,7 +78,7 @@ describe('the chart', () => {
     expect(made).toBe(await fs.readFile(golden, 'utf8'));
   });
 
-  test('says in its notes which clusters a release manages, and that it leaves alone those of others', async () => {
+  test('says in its notes which clusters the release manages', async () => {
     const notes = async (...values: readonly string[]): Promise<string> => {
       const args = ['install', 'walrus', CHART, '--dry-run=client', ...values];
       return (await run(binary, args)).split('\nNOTES:\n')[1] ?? '';
@@ -121,7 +121,7 @@ describe('the chart', () => {
     return documents.map((document) => document.toJS() as KubernetesObject);
   }
 
-  test('has a pod for `helm test --logs`, which looks in the namespace of the release for what is left of one container', async () => {
+  test('has a single-container test pod that `helm test --logs` can find', async () => {
     const values = [
       'image.pullSecrets[0].name=registry',
       'cluster.enabled=true',
@@ -157,7 +157,7 @@ describe('the chart', () => {
     },
   );
 
-  describe('with what others put into it', () => {
+  describe('with external values', () => {
     let folder: string;
 
     beforeAll(async () => {
@@ -192,7 +192,7 @@ describe('the chart', () => {
       },
     );
 
-    test('is switched by a parent chart, and named after its release', async () => {
+    test('can be disabled by a parent chart, and is named after its release', async () => {
       const parent = path.join(folder, 'platform');
       await copyOf('platform/charts/walrus', '0.1.0');
       const dependency = { name: 'walrus', version: '0.1.0', condition: 'walrus.enabled' };
@@ -210,7 +210,7 @@ describe('the chart', () => {
     });
   });
 
-  test('has only texts as names and labels, also where YAML reads a number or a truth value', async () => {
+  test('quotes names and labels that YAML would read as numbers or booleans', async () => {
     const strings = ['serviceAccount.name=12', 'cluster.name=on', 'operator.watchNamespace=1e3'];
     const texts = `--set-string=${strings.join(',')},fullnameOverride=007`;
     const objects = await made(['no', CHART, '--namespace=2024', ...EVERYTHING, texts]);
@@ -224,7 +224,7 @@ describe('the chart', () => {
     expect(named('WalrusCluster')).toMatchObject({ name: 'on', namespace: '1e3' });
   });
 
-  test('has each key once: the labels of its selectors are its own, the annotations of pods those of the user', async () => {
+  test('has no duplicate keys: its own selector labels and custom pod annotations win', async () => {
     const values = [
       String.raw`operator.podLabels.app\.kubernetes\.io/name=other,operator.podLabels.team=a`,
       String.raw`operator.podAnnotations.prometheus\.io/scrape=false`,

@@ -25,7 +25,7 @@ function conditionOf(object: Conditioned): string | undefined {
  * What the harness promises to the tests that use it. On a cluster of somebody else there are no
  * nodes to break.
  */
-describe('a cluster of this machine', () => {
+describe('a local Kubernetes cluster', () => {
   let cluster: LocalCluster;
 
   beforeAll(async () => {
@@ -141,7 +141,7 @@ describe('a cluster of this machine', () => {
       expect(labels).toMatch(new RegExp(`^${node} .* ${cluster.zoneOf(node)}$`, 'm'));
   });
 
-  test('a node that is cut off is lost to Kubernetes, and its pod runs on', async () => {
+  test('a partitioned node becomes NotReady, and its pod keeps running', async () => {
     const before = (await pods()).map(({ metadata }) => metadata.uid);
     const containers = await containersOn('n2');
     expect(containers).toHaveLength(1);
@@ -169,7 +169,7 @@ describe('a cluster of this machine', () => {
     expect(await fs.readFile(path.join(await mountedVolume('n3'), 'marker'), 'utf8')).toBe('kept');
   });
 
-  test('containers run on while their kubelet is stopped', async () => {
+  test('containers keep running while their kubelet is stopped', async () => {
     const containers = await containersOn('n1');
     expect(containers).toHaveLength(1);
     await cluster.stopOnNode('n1', 'kubelet');
@@ -181,7 +181,7 @@ describe('a cluster of this machine', () => {
     expect([meanwhile, await containersOn('n1')]).toEqual([containers, containers]);
   });
 
-  test('the API server goes away and comes back', async () => {
+  test('the API server stops and restarts', async () => {
     await cluster.stopApiServer();
     await expect(cluster.kubectl(['get', 'nodes'])).rejects.toThrow(/refused/);
     await cluster.startApiServer();

@@ -86,7 +86,7 @@ describe('parseOptions()', () => {
     expect(parseOptions(argv)).toMatch(message);
   });
 
-  test('names never lead out of the state directory', () => {
+  test('names cannot escape the state directory', () => {
     for (const name of ['', '.', '..', 'a/b', 'a.b', '-a', 'a'.repeat(21)])
       expect(NAME.test(name)).toBe(false);
   });
@@ -100,7 +100,7 @@ describe('requirements', () => {
   });
   const everything = requirements(false).map(({ anyOf }) => anyOf[0] ?? '');
 
-  test('complaint() has nothing to say about a machine with everything', () => {
+  test('complaint() reports nothing if all requirements are met', () => {
     const whole = machine(...everything);
     expect(complaint(whole, missing(whole, requirements(false)))).toBeUndefined();
   });
@@ -111,7 +111,7 @@ describe('requirements', () => {
     expect(complaint(withoutGo, missing(withoutGo, requirements(false)))).toMatch(/go\.dev\/dl/);
   });
 
-  test('complaint() names what is missing, how to get it, and the way around', () => {
+  test('complaint() names what is missing, how to install it, and the alternative', () => {
     const bare: Machine = { ...machine(), isRoot: false };
     const text = complaint(bare, missing(bare, requirements(false))) ?? '';
     expect(text).toMatch(/root, .*sudo/);
@@ -120,7 +120,7 @@ describe('requirements', () => {
     expect(complaint({ ...bare, platform: 'darwin' }, [])).toMatch(/Linux/);
   });
 
-  test('whenUnlocked() waits for a lock of apt and says so once, but for no other failure', async () => {
+  test('whenUnlocked() retries only while apt is locked, and logs that once', async () => {
     const lock = '/var/lib/apt/lists/lock. It is held by process 7 (apt-get)';
     const locked = `E: Could not get lock ${lock}\nE: Unable to lock directory`;
     const failures = [locked, locked];
@@ -212,13 +212,13 @@ describe('the definition of WalrusCluster', () => {
     }
   }
 
-  test('of a cluster of somebody else is ours only when there was none: all clusters would go with it', async () => {
+  test('may be deleted from an external cluster only if the suite installed it', async () => {
     const there = 'customresourcedefinition.apiextensions.k8s.io/walrusclusters.walrus.io\n';
     expect(await isDefinitionOurs(new Answering(there))).toBe(false);
     expect(await isDefinitionOurs(new Answering(''))).toBe(true);
   });
 
-  test('of a cluster of this machine is ours, whatever an earlier run has left', async () => {
+  test('may always be deleted from a local cluster', async () => {
     expect(await isDefinitionOurs(new LocalCluster(SPEC))).toBe(true);
   });
 });

@@ -9,7 +9,7 @@ import { PodNames } from '../load/podNames.ts';
 import { encodeRecord, identifyRecord } from '../load/record.ts';
 import type { TestedCluster } from './testedCluster.ts';
 
-export const TOPIC = 'cargo';
+export const TOPIC = 'bulk';
 export const USER = 'shop';
 export const GROUP = 'billing';
 export const RECORD_BYTES = 64 * KIB;

@@ -23,7 +23,7 @@ describe('a WalrusCluster under load', () => {
     await sea.remove();
   });
 
-  test('installed by Helm, takes records and gives them back', async () => {
+  test('is installed by Helm, and stores and serves records', async () => {
     const report = await sea.underLoad('installed', () => Promise.resolve());
     expect(report).toMatchObject(WHOLE);
     const tested = await sea.helm(['test', 'walrus', '--logs', '--timeout=120s']);
@@ -89,7 +89,7 @@ describe('a WalrusCluster under load', () => {
     expect(report).toMatchObject(WHOLE);
   });
 
-  test('a new version that crashes stops at one pod, others that are re-created stay as they were, and reverting heals', async () => {
+  test('a crashing version stops at one pod, re-created pods keep the old one, and reverting heals', async () => {
     const before = await sea.uids();
     const { image } = await sea.spec();
     const crashing = await loadCrashingImage(sea.kube);

@@ -115,7 +115,7 @@ describe('a WalrusCluster under load, on a Kubernetes that fails', () => {
     KILLED_MS_MAX + 300_000,
   );
 
-  test('deleted and made again on the same volumes, it continues', async () => {
+  test('continues after it is deleted and re-created on the same volumes', async () => {
     const { clusterId } = await sea.status();
     const report = await sea.underLoad('made-again', async () => {
       await sea.kubectl(['delete', 'wc', sea.name, '--cascade=foreground', '--wait']);

@@ -44,15 +44,15 @@ describe('a WalrusCluster under load, whose volumes can grow', () => {
 
   /** Writes until the cluster takes no more. */
   async function fill(): Promise<void> {
-    await walrus(['topic', 'create', 'cargo', '--segment-bytes', '16MiB']);
+    await walrus(['topic', 'create', 'bulk', '--segment-bytes', '16MiB']);
     const line = `${'x'.repeat(LINE_BYTES - 1)}\n`;
-    const produce = ['produce', 'cargo', '--delivery-timeout-ms=20000'];
+    const produce = ['produce', 'bulk', '--delivery-timeout-ms=20000'];
     const filling = walrus(produce, line.repeat(TOO_MUCH_BYTES / LINE_BYTES));
     await expect(filling).rejects.toThrow(/The disk of node \d is full/);
   }
 
   test(
-    'full, they keep a node from being removed; larger, they take records again, and it leaves',
+    'full volumes block a scale-in; after expansion, writes resume and the node leaves',
     async () => {
       const report = await sea.underLoad('full', async () => {
         await fill();

@@ -2,7 +2,7 @@ import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { pause } from '../../scripts/tools/wait.ts';
 import { startCluster } from '../kube/cluster.ts';
 import type { LocalCluster } from '../kube/cluster.ts';
-import { MortalOperator } from './killableOperator.ts';
+import { KillableOperator } from './killableOperator.ts';
 import { TestedCluster, WHOLE } from './testedCluster.ts';
 
 /** With five voters, the metadata keeps a leader without two of them. */
@@ -18,13 +18,13 @@ const MS_MAX = 300_000;
 describe('a WalrusCluster under load, whose hosts vanish with their disks', () => {
   let kube: LocalCluster;
   let sea: TestedCluster;
-  let operator: MortalOperator;
+  let operator: KillableOperator;
   let spare = '';
 
   beforeAll(async () => {
     kube = await startCluster({ name: 'hosts', nodeCount: HOSTS, disksPerNode: 1 });
     sea = await TestedCluster.open('hosts-e2e', 'sea', kube);
-    operator = await MortalOperator.start(sea);
+    operator = await KillableOperator.start(sea);
     await sea.apply({ replicas: NODES, metadataVoters: NODES, drainTimeout: '10s' });
     await sea.whole(NODES);
     const used = (await sea.pods()).map(({ spec }) => spec.nodeName);
@@ -58,7 +58,7 @@ describe('a WalrusCluster under load, whose hosts vanish with their disks', () =
     return names.split(' ');
   }
 
-  test('one that returns in time keeps its disk', async () => {
+  test('a host that returns in time keeps its disk', async () => {
     const before = [await sea.disks(), await volumes()];
     const host = await hostOf(3);
     const report = await sea.underLoad(
@@ -76,7 +76,7 @@ describe('a WalrusCluster under load, whose hosts vanish with their disks', () =
   });
 
   test(
-    'of two at once nothing is given up; when one is back, the node of the other gets a new disk by itself, while the operator is killed after each of its writes',
+    'with two hosts lost, a disk is replaced only after one returns, despite operator crashes',
     async () => {
       const disks = await sea.disks();
       const before = await volumes();
@@ -93,7 +93,7 @@ describe('a WalrusCluster under load, whose hosts vanish with their disks', () =
           await pause(HOLD_MS);
           await sea.says('Ready', words);
           expect(await volumes()).toEqual(before);
-          killedAfter = await operator.dyingWhile(async () => {
+          killedAfter = await operator.killAfterEachWrite(async () => {
             await comesBack(returning);
             await sea.until('all nodes serve', MS_MAX, async () => {
               return (await sea.reason('Ready')) === 'AllNodesServe';

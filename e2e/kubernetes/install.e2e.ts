@@ -33,7 +33,7 @@ describe('installed with kubectl', () => {
     await walrus.kube.recycleVolumes();
   });
 
-  test('the example becomes ready, takes records and gives them back', async () => {
+  test('the example becomes ready, and stores and serves records', async () => {
     const startMs = performance.now();
     await walrus.kubectl(['apply', '-f', EXAMPLE]);
     await walrus.kubectl(['wait', '--for=condition=Ready', 'wc/walrus', '--timeout=2m']);

@@ -14,7 +14,7 @@ import type { TestedCluster } from './testedCluster.ts';
 
 const KILLER = path.join(ROOT, 'e2e', 'kubernetes', 'dieAfterWrite.ts');
 
-export class MortalOperator {
+export class KillableOperator {
   readonly #sea: TestedCluster;
   readonly #dir = fs.mkdtempSync(path.join(os.tmpdir(), 'walrus-operator-'));
   readonly #writesFile = path.join(this.#dir, 'writes');
@@ -30,8 +30,8 @@ export class MortalOperator {
   }
 
   /** Installs all of the chart but its Deployment, for all namespaces, and starts an operator. */
-  static async start(sea: TestedCluster): Promise<MortalOperator> {
-    const operator = new MortalOperator(sea);
+  static async start(sea: TestedCluster): Promise<KillableOperator> {
+    const operator = new KillableOperator(sea);
     await operator.#install();
     operator.#run(null);
     return operator;
@@ -41,7 +41,7 @@ export class MortalOperator {
    * Kills it after each of its writes, and starts it again, while something is done.
    * @returns The writes after which it was killed, like `DELETE /api/v1/namespaces/a/pods/b`.
    */
-  async dyingWhile(act: () => Promise<void>): Promise<readonly string[]> {
+  async killAfterEachWrite(act: () => Promise<void>): Promise<readonly string[]> {
     const killedAfter: string[] = [];
     await this.#end();
     fs.writeFileSync(this.#writesFile, '');
@@ -57,7 +57,7 @@ export class MortalOperator {
   }
 
   /** Kills it, and starts another one only after something is done. */
-  async deadWhile(act: () => Promise<void>): Promise<void> {
+  async keepDownDuring(act: () => Promise<void>): Promise<void> {
     await this.#end();
     try {
       await act();

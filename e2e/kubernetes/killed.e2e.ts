@@ -1,12 +1,12 @@
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { createHash } from 'node:crypto';
 import { GROWING, GrowingDisks } from '../kube/growingDisks.ts';
-import { MortalOperator } from './killableOperator.ts';
+import { KillableOperator } from './killableOperator.ts';
 import { TestedCluster, WHOLE, changed } from './testedCluster.ts';
 
 const MS_MAX = 400_000;
 /** 48 MiB, of which a node that leaves has about 30: it takes a while to move them. */
-const CARGO = Array.from({ length: 3072 }, (_, index) => `${index} `.padEnd(16_383, 'x'));
+const BULK_LINES = Array.from({ length: 3072 }, (_, index) => `${index} `.padEnd(16_383, 'x'));
 
 function digestOf(text: string): string {
   return createHash('sha256').update(text).digest('hex');
@@ -15,12 +15,12 @@ function digestOf(text: string): string {
 describe('a WalrusCluster under load, whose operator is killed after each of its writes', () => {
   let sea: TestedCluster;
   let disks: GrowingDisks;
-  let operator: MortalOperator;
+  let operator: KillableOperator;
 
   beforeAll(async () => {
     sea = await TestedCluster.open('killed-e2e', 'sea');
     disks = await GrowingDisks.start(sea.kube);
-    operator = await MortalOperator.start(sea);
+    operator = await KillableOperator.start(sea);
     await sea.apply({
       replicas: 5,
       drainTimeout: '10s',
@@ -58,11 +58,11 @@ describe('a WalrusCluster under load, whose operator is killed after each of its
   }
 
   test(
-    'from five nodes to three: it turns round half-way, and then gets there',
+    'a scale-in from five nodes to three is cancelled halfway, and then completed',
     async () => {
-      const cargo = `${CARGO.join('\n')}\n`;
-      await sea.walrus(['topic', 'create', 'cargo', '--segment-bytes', '1MiB']);
-      await sea.walrus(['produce', 'cargo'], cargo);
+      const input = `${BULK_LINES.join('\n')}\n`;
+      await sea.walrus(['topic', 'create', 'bulk', '--segment-bytes', '1MiB']);
+      await sea.walrus(['produce', 'bulk'], input);
       const before = [await sea.uids(), await sea.disks()];
       const scale = (count: number) => sea.kubectl(['scale', 'wc/sea', `--replicas=${count}`]);
       let killedAfter: readonly string[] = [];
@@ -78,13 +78,13 @@ describe('a WalrusCluster under load, whose operator is killed after each of its
       const report = await sea.underLoad(
         'fewer',
         async () => {
-          killedAfter = await operator.dyingWhile(shrink);
+          killedAfter = await operator.killAfterEachWrite(shrink);
         },
         { hosts: 5 },
       );
       expect(report).toMatchObject(WHOLE);
-      const read = await sea.walrus(['consume', 'cargo', '--max', String(CARGO.length)]);
-      expect(digestOf(read)).toBe(digestOf(cargo));
+      const read = await sea.walrus(['consume', 'bulk', '--max', String(BULK_LINES.length)]);
+      expect(digestOf(read)).toBe(digestOf(input));
       const claims = await sea.kubectl(['get', 'pvc', '-o=jsonpath={.items[*].metadata.name}']);
       expect(claims).toBe('data-sea-1 data-sea-2 data-sea-3');
       expect(killedAfter).toEqual(
@@ -105,7 +105,7 @@ describe('a WalrusCluster under load, whose operator is killed after each of its
       const before = await sea.uids();
       let killedAfter: readonly string[] = [];
       const report = await sea.underLoad('larger', async () => {
-        killedAfter = await operator.dyingWhile(async () => {
+        killedAfter = await operator.killAfterEachWrite(async () => {
           await sea.patch({ storage: { size: '1200Mi' } });
           await settled(before.size);
         });

@@ -72,7 +72,7 @@ describe('a WalrusCluster whose owner follows its status', () => {
     expect(await sea.walrus(['consume', 'orders', '--max', '3'])).toBe(RECORDS);
   });
 
-  test('a refused disk is named, also by the plugin of kubectl, and the documented way out works', async () => {
+  test('the status and the kubectl plugin name a rejected disk, and the documented remedy works', async () => {
     const [, , disk = ''] = await sea.disks();
     await sea.kubectl(['delete', 'pvc', 'data-sea-3', '--wait=false']);
     await sea.kubectl(['delete', 'pod', 'sea-3']);

@@ -45,7 +45,7 @@ async function replaceFirstHost(): Promise<void> {
   const { sea, operator } = pool;
   await pool.replicated(NODES);
   await sea.kubectl(['wait', 'pdb/sea', '--for=jsonpath={.status.disruptionsAllowed}=1']);
-  await operator.deadWhile(async () => {
+  await operator.keepDownDuring(async () => {
     await sea.kubectl(['cordon', 'n1']);
     expect(await evictFrom('n1', 'n2')).toBe(1);
   });

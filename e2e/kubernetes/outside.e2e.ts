@@ -78,7 +78,7 @@ async function checkWhole(clients: LoadClients): Promise<void> {
   }
 }
 
-test('clients outside find another node when the one of their address loses power', async () => {
+test('external clients fail over when their bootstrap node loses power', async () => {
   const { cut, other } = await sea.nodesOf('sea-1');
   const all = [await clientsOf('sea-external-1', cut), await clientsOf('sea', other)];
   try {

@@ -70,7 +70,7 @@ describe('a WalrusCluster of a packaged chart, with the image by its digest', ()
     expect(await sea.kubectl(diff, manifest)).toBe('');
   });
 
-  test('walrus kube tells of it', async () => {
+  test('walrus kube reports its status', async () => {
     const namespace = ['-n', sea.namespace];
     expect(await walrus(['kube', 'status', ...namespace])).toMatch(/^nodes +5/m);
     const file = path.join(folder, 'bundle.tar.gz');
@@ -78,7 +78,7 @@ describe('a WalrusCluster of a packaged chart, with the image by its digest', ()
     expect(await run('tar', ['-tf', file])).toContain('sea-5');
   });
 
-  test('a topic that is changed by hand is put right', async () => {
+  test('a manual change of a topic is reverted', async () => {
     const metadata = { name: 'orders', namespace: sea.namespace };
     const spec = { cluster: sea.name, partitions: 2, settings: { retention: '7d' } };
     const object = { apiVersion: 'walrus.io/v1alpha1', kind: 'WalrusTopic', metadata, spec };
@@ -92,7 +92,7 @@ describe('a WalrusCluster of a packaged chart, with the image by its digest', ()
   });
 
   test(
-    'from five nodes to three, it turns round when they are wanted again, and then gets there',
+    'a scale-in from five nodes to three is cancelled, and then completed',
     async () => {
       const scale = (count: number) => sea.kubectl(['scale', 'wc/sea', `--replicas=${count}`]);
       const report = await sea.underLoad(

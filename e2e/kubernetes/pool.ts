@@ -10,7 +10,7 @@ import { pause } from '../../scripts/tools/wait.ts';
 import { startCluster } from '../kube/cluster.ts';
 import { throttlePort } from '../kube/network.ts';
 import { TOPIC, connected, readAll, write } from './bulkRecords.ts';
-import { MortalOperator } from './killableOperator.ts';
+import { KillableOperator } from './killableOperator.ts';
 import { TestedCluster, isReady } from './testedCluster.ts';
 
 export const OLD_HOSTS = ['n1', 'n2', 'n3'];
@@ -34,10 +34,10 @@ export interface Sample extends ReplicationStatus {
 
 export class Pool {
   readonly sea: TestedCluster;
-  readonly operator: MortalOperator;
+  readonly operator: KillableOperator;
   readonly #startMs = Date.now();
 
-  private constructor(sea: TestedCluster, operator: MortalOperator) {
+  private constructor(sea: TestedCluster, operator: KillableOperator) {
     this.sea = sea;
     this.operator = operator;
   }
@@ -47,7 +47,7 @@ export class Pool {
     const kube = await startCluster({ name: 'hosts', nodeCount, disksPerNode });
     const sea = await TestedCluster.open('pool-e2e', 'sea', kube);
     await sea.kubectl(['label', 'node', ...OLD_HOSTS, 'pool=a']);
-    return new Pool(sea, await MortalOperator.start(sea));
+    return new Pool(sea, await KillableOperator.start(sea));
   }
 
   /** Creates the cluster, and writes its history. */

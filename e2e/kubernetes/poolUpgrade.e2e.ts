@@ -32,7 +32,7 @@ async function replaceHosts(): Promise<void> {
 /** The new pod is ready, so only the budget that the operator left behind holds the next drain. */
 async function dieDuringRefill(): Promise<void> {
   await pool.reports('a refill', ({ rebuildingBytes }) => rebuildingBytes > REFILL_BYTES_MIN);
-  await pool.operator.deadWhile(async () => {
+  await pool.operator.keepDownDuring(async () => {
     await pool.reports('the end of the refill', ({ state }) => state === 'Complete');
     expect(await pool.hosts()).toEqual(['n2', 'n3', 'n4']);
   });

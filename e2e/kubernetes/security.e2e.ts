@@ -82,7 +82,7 @@ describe('a WalrusCluster that is secured', () => {
   }
 
   test(
-    'from nothing to required between nodes, and clients see no error',
+    'peer TLS goes from off to required without client errors',
     async () => {
       const modes = { clients: 'Optional', nodes: 'Required', http: 'Required' };
       const report = await sea.underLoad('secured', async () => {

@@ -46,7 +46,7 @@ describe('a WalrusCluster under load, whose volumes are replaced', () => {
   }
 
   test(
-    'one node after the other gives its copies to the others, and comes back on a new volume',
+    'each node in turn moves its replicas away, and returns on a new volume',
     async () => {
       const report = await sea.underLoad('emptied', async () => {
         await sea.patch({ storage: { storageClassName: 'fast', replaceVolumes: true } });
@@ -58,7 +58,7 @@ describe('a WalrusCluster under load, whose volumes are replaced', () => {
   );
 
   test(
-    'three nodes get their copies again from each other, while the operator is killed after each of its writes',
+    'three nodes rebuild their replicas from each other, despite operator crashes',
     async () => {
       await sea.patch({ replicas: 3 });
       await waitFor('three nodes are left', MS_MAX, async () => (await sea.uids()).size === 3);

@@ -15,7 +15,7 @@ const PLAN = {
   ],
 } as const;
 
-describe('what clients in a pod say', () => {
+describe('the output of clients in a pod', () => {
   const times = { sentMs: 5, nowMs: 17.5, sizeBytes: 40 };
   const outcome = {
     sent: [
@@ -27,7 +27,7 @@ describe('what clients in a pod say', () => {
     failedPuts: 1,
   };
 
-  test('becomes the ledgers that they had', () => {
+  test('is parsed into their ledgers', () => {
     const said = [
       acknowledgedLine(4, { ...times, sequence: 0, offset: 7 }),
       '(node:1) Warning: something else\n',
@@ -49,14 +49,14 @@ describe('what clients in a pod say', () => {
     ]);
   });
 
-  test('without an end is no outcome', () => {
+  test('has no outcome without its last line', () => {
     const said = acknowledgedLine(4, { ...times, sequence: 0, offset: 7 });
     expect(() => parsePodOutput(PLAN, said)).not.toThrow();
     expect(parsePodOutput(PLAN, said).outcome).toBeNull();
   });
 });
 
-test('podFiles() gives all that the program in the pod imports, the product from the image', async () => {
+test('podFiles() includes every import, and takes the product from the image', async () => {
   const files = await podFiles();
   expect(Object.keys(files)).toContain(POD_MAIN);
   for (const [name, source] of Object.entries(files)) {

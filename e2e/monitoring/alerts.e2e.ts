@@ -54,12 +54,12 @@ describe('the alerts', () => {
     await run(promtool, ['test', 'rules', file]);
   }
 
-  test('are rules that promtool takes', async () => {
+  test('are valid for promtool', async () => {
     const said = await run(promtool, ['check', 'rules', '--lint=all', '--lint-fatal', RULES]);
     expect(said).toContain('SUCCESS');
   });
 
-  test('and the scrape configuration of docs/monitoring.md is one that Prometheus takes', async () => {
+  test('come with a valid scrape configuration in docs/monitoring.md', async () => {
     const page = await fs.readFile(path.join(ROOT, 'docs', 'monitoring.md'), 'utf8');
     const given = /```\n(?<yaml>scrape_configs:[^`]+)```/.exec(page)?.groups?.['yaml'] ?? '';
     const file = path.join(folder, 'documented.yaml');
@@ -85,7 +85,7 @@ describe('the alerts', () => {
     ]);
   });
 
-  test.each(ALERT_CASES)('$alert is silent when it should be', async ({ alert, silent }) => {
+  test.each(ALERT_CASES)('$alert does not fire on a near miss', async ({ alert, silent }) => {
     await promtoolTest(silent, alert, []);
   });
 });

@@ -192,7 +192,7 @@ describe('monitoring', () => {
     2 * SHOWN_MS_MAX,
   );
 
-  test('every choice at the top of a dashboard has values', async () => {
+  test('every dashboard variable has values', async () => {
     for (const { uid, variables } of DASHBOARDS) {
       for (const { name, query } of variables) {
         const { series = '', label = '' } =
@@ -216,7 +216,7 @@ describe('monitoring', () => {
   });
 
   ofOurOwn('objects for a Prometheus operator', () => {
-    test('an API server without the kinds is told of, in a condition and an event', async () => {
+    test('missing monitoring CRDs are reported in a condition and an event', async () => {
       await becomes('False ApiMissing');
       const { items } = (await kube.get(['events.events.k8s.io', '-n', NAMESPACE])) as {
         items: readonly { readonly reason: string; readonly note: string }[];
@@ -225,7 +225,7 @@ describe('monitoring', () => {
       expect(told.map(({ note }) => note)).toEqual([expect.stringContaining('PodMonitor')]);
     });
 
-    test('the kinds are noticed when they come, and the objects are made', async () => {
+    test('the monitoring objects are created once their CRDs are installed', async () => {
       const crds = path.join(await cacheDir(cacheRoot(process.env)), 'crds');
       await kube.kubectl(['apply', '--server-side', '-f', crds]);
       await becomes('True Created');
@@ -235,7 +235,7 @@ describe('monitoring', () => {
       ]);
     });
 
-    test('what is changed by hand is put right, and what is not asked for any more is removed', async () => {
+    test('manual changes are reverted, and disabled objects are deleted', async () => {
       await kube.kubectl(['delete', 'podmonitor', NAME, '-n', NAMESPACE, '--wait']);
       await waitFor('it is made again', CONDITION_MS_MAX, async () => {
         return (await monitoringObjects()).length === 2;
@@ -250,7 +250,7 @@ describe('monitoring', () => {
       expect(await logLines('applying a child', '"kind":"PodMonitor"')).toHaveLength(2);
     });
 
-    test('the kinds may go again', async () => {
+    test('the monitoring CRDs can be removed again', async () => {
       await removeMonitoringCrds();
       await becomes('False ApiMissing');
       expect(await logLines('a pass failed', '"level":"error"')).toEqual([]);

@@ -131,7 +131,7 @@ describe('a WalrusCluster on a real Kubernetes', () => {
     return out.trimEnd().split('\n');
   }
 
-  test('takes records through one node and gives them through another', async () => {
+  test('stores records through one node and serves them through another', async () => {
     await walrus(1, ['topic', 'create', 'greetings']);
     await walrus(2, ['produce', 'greetings'], `${RECORDS.join('\n')}\n`);
     expect(await consumed(3)).toEqual(RECORDS);
@@ -198,7 +198,7 @@ describe('a WalrusCluster on a real Kubernetes', () => {
     expect(await consumed(2)).toEqual(RECORDS);
   });
 
-  test('fewer nodes than a topic has copies are refused with a condition', async () => {
+  test('a scale-in below a replication factor is rejected with a condition', async () => {
     await patch({ replicas: 1 });
     await becomes('ConfigurationValid', 'ScaleInRefused');
     expect((await podUids()).size).toBe(3);
@@ -206,14 +206,14 @@ describe('a WalrusCluster on a real Kubernetes', () => {
     await ready();
   });
 
-  test('all pods gone at once come back with what they had', async () => {
+  test('all pods are deleted at once, and return with their data', async () => {
     const selector = `app.kubernetes.io/instance=${NAME}`;
     await cluster.kubectl(['delete', 'pod', '-n', NAMESPACE, '-l', selector, '--wait']);
     await ready();
     expect(await consumed(3)).toEqual(RECORDS);
   });
 
-  test('deleted and made again on the same volumes it is the same cluster', async () => {
+  test('keeps its identity when it is re-created on the same volumes', async () => {
     const { clusterId } = await statusOf();
     await cluster.kubectl([
       'delete',

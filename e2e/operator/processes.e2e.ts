@@ -154,7 +154,7 @@ describe('operators on a real API server', () => {
     expect(await holder()).toMatch(/^(one|two)_/);
   });
 
-  test('while nothing happens they ask for the lease only, and take little memory', async () => {
+  test('idle operators request only the lease, and use little memory', async () => {
     const settled = async (): Promise<string> =>
       (await list('walrusclusters')).map(({ metadata }) => metadata.resourceVersion).join();
     let last = '';
@@ -189,7 +189,7 @@ describe('operators on a real API server', () => {
     }
   });
 
-  test('the one that leads is killed with kill -9: the other one continues, and the first comes back as second', async () => {
+  test('the standby takes over from a killed leader, which returns as standby', async () => {
     const leader = (await holder()).split('_')[0] ?? '';
     const index = operators.findIndex(({ name }) => name === leader);
     const other = operators[1 - index];
@@ -208,7 +208,7 @@ describe('operators on a real API server', () => {
     expect(await holder()).toMatch(new RegExp(`^${other?.name}_`));
   });
 
-  test('asked to stop it gives the lease back at once', async () => {
+  test('the leader releases the lease on SIGTERM', async () => {
     const leader = (await holder()).split('_')[0] ?? '';
     const index = operators.findIndex(({ name }) => name === leader);
     const stopped = operators[index];
@@ -220,7 +220,7 @@ describe('operators on a real API server', () => {
     operators[index] = await start(leader);
   });
 
-  test('a StatefulSet that is gone and cannot be re-created is told of in the status, and comes once it can', async () => {
+  test('a deleted StatefulSet that cannot be re-created is reported, and re-created later', async () => {
     const [name = ''] = CLUSTERS;
     const quota = {
       apiVersion: 'v1',

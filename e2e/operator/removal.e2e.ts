@@ -24,7 +24,7 @@ interface Pod {
   readonly spec: { readonly nodeName?: string };
 }
 
-describe('nodes of a WalrusCluster that go', () => {
+describe('removing nodes from a WalrusCluster', () => {
   let cluster: KubeCluster;
   let isOurs = false;
   /** A host that is off. */
@@ -113,7 +113,7 @@ describe('nodes of a WalrusCluster that go', () => {
     return (await statusOf()).nodes?.find(({ nodeId }) => nodeId === node)?.diskId;
   }
 
-  test('the last one gives its records to the others, and goes with its volume claim', async () => {
+  test('the last node moves its replicas away, and is deleted with its volume claim', async () => {
     await walrus(1, ['topic', 'create', 'greetings', '--partitions', '4']);
     await walrus(4, ['produce', 'greetings'], `${RECORDS.join('\n')}\n`);
     await cluster.kubectl(['scale', 'wc', NAME, '-n', NAMESPACE, '--replicas=3']);
@@ -123,7 +123,7 @@ describe('nodes of a WalrusCluster that go', () => {
     expect((await consumed(1)).sort()).toEqual([...RECORDS].sort());
   });
 
-  test('one whose host is gone gets a new disk as soon as a person says that the old one is lost', async () => {
+  test('a node whose host is gone gets a new disk once the old one is marked lost', async () => {
     if (!(cluster instanceof LocalCluster)) return; // only there may a host be switched off
     const pod = (await cluster.get(['pod', `${NAME}-2`, '-n', NAMESPACE])) as Pod;
     const before = await diskOf(2);

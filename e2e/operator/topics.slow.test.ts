@@ -120,7 +120,7 @@ async function pass(spec: Partial<WalrusTopic['spec']>): Promise<Said> {
 }
 
 test(
-  'a topic is created, changed, told about and deleted in a real cluster',
+  'a topic is created, changed, reported and deleted in a real cluster',
   async () => {
     const settings = { retention: '7d', maxRecordBytes: '4KiB' };
     // A new cluster has all features within seconds, and settings are one of them.
@@ -162,7 +162,7 @@ test(
   TEST_MS_MAX,
 );
 
-test('what the cluster cannot do is told in its words', async () => {
+test('the status reports errors from the cluster', async () => {
   status = undefined;
   expect(await pass({ replicas: 3 })).toMatchObject({
     said: expect.stringMatching(/^Refused .*replication factor 3: the cluster has 1 node\b/),
@@ -170,7 +170,7 @@ test('what the cluster cannot do is told in its words', async () => {
 });
 
 test(
-  'a user is created with a password and rules, may sign in, and is deleted in a real cluster',
+  'a user is created with a password and ACLs, authenticates, and is deleted',
   async () => {
     const server = new FakeApiServer(() => Date.now());
     const request: KubeApi['request'] = (asked) =>

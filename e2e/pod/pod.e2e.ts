@@ -143,7 +143,7 @@ describe('the image in a pod', () => {
     return out.trimEnd().split('\n');
   }
 
-  test('it holds the compiled program, a Node without tools, and no way to write', async () => {
+  test('has the compiled program, Node.js without tools, and a read-only filesystem', async () => {
     expect(await exec('walrus', '--version')).toMatch(/^walrus \d/);
     await expect(exec('sh', '-c', 'true')).rejects.toThrow(/sh/);
     const script = `
@@ -167,7 +167,7 @@ describe('the image in a pod', () => {
     });
   });
 
-  test('records come back, also from the pod that takes its place on the same volume', async () => {
+  test('serves its records, also from a new pod on the same volume', async () => {
     await walrus(['topic', 'create', 'greetings']);
     await walrus(['produce', 'greetings'], `${RECORDS.join('\n')}\n`);
     expect(await consumed()).toEqual(RECORDS);

@@ -144,7 +144,7 @@ const WAYS = [
 ] as const;
 
 testInFull.each(WAYS)(
-  'all nodes at once that are %s hand nothing over to each other, and so wait for nobody',
+  'all nodes at once that are %s, without waiting for a handover',
   async (_, stop) => {
     const cluster = await startCluster(['--shutdown-timeout', '30s']);
     const topics = Array.from({ length: TOPICS_COUNT }, (__, index) => `t-${index}`);

@@ -4,7 +4,7 @@ import { KAFKA_ERROR } from '../../../protocol/kafka/errors.ts';
 import { retry } from '../../../scripts/tools/wait.ts';
 import { Wire } from '../../kafka/wire.ts';
 import type { ApiName, Request, Response } from '../../kafka/wire.ts';
-import type { Patient } from './faults.ts';
+import type { Target } from './faults.ts';
 import { PARTITION_COUNT } from './flow.ts';
 import type { Host } from './hosts.ts';
 
@@ -54,7 +54,7 @@ export function metadataLeader(hosts: readonly Host[]): Promise<number> {
   });
 }
 
-export async function choosePatient(hosts: readonly Host[], hitsLeader: boolean): Promise<Patient> {
+export async function chooseTarget(hosts: readonly Host[], hitsLeader: boolean): Promise<Target> {
   const leaderId = await metadataLeader(hosts);
   const rank = ({ nodeId }: Host): number => Number(nodeId === leaderId);
   const leaderLast = hosts.toSorted((a, b) => rank(a) - rank(b));

@@ -4,15 +4,15 @@ import path from 'node:path';
 import { pause } from '../../../scripts/tools/wait.ts';
 import { judge } from '../../history/judge.ts';
 import { buildHistory } from '../../history/numbers.ts';
-import { afflict } from './faults.ts';
-import type { Fault, Patient } from './faults.ts';
+import { holdFault } from './faults.ts';
+import type { Fault, Target } from './faults.ts';
 import { Application } from './application.ts';
 import type { ClientKind } from './application.ts';
 import { PARTITION_COUNT } from './flow.ts';
 import type { Host } from './hosts.ts';
 import {
   awaitPlacement,
-  choosePatient,
+  chooseTarget,
   createTopic,
   prepareNames,
   restoreLeaders,
@@ -41,11 +41,11 @@ export interface Trial {
 
 export async function runTrial(trial: Trial): Promise<TrialResult> {
   const { hosts, isKafka, fault, faultMs, directory, say } = trial;
-  const patient = await choosePatient(hosts, fault.hitsLeader);
-  const { victim } = patient;
+  const target = await chooseTarget(hosts, fault.hitsLeader);
+  const { victim } = target;
   if (!isKafka) await awaitPlacement(victim, hosts.length);
   await (isKafka ? restoreLeaders(victim) : createTopic(victim, RETURN_TOPIC));
-  const applications = await startApplications(trial, patient);
+  const applications = await startApplications(trial, target);
   const load = setInterval(() => applications.forEach((each) => each.sendNext()), SEND_EVERY_MS);
   await pause(WARM_UP_MS);
 
@@ -53,8 +53,8 @@ export async function runTrial(trial: Trial): Promise<TrialResult> {
   const startMs = performance.now();
   const idleBeforeMs = idleMsPerCore();
   const [, diagnosis] = await Promise.all([
-    afflict(patient, fault, faultMs),
-    isKafka || fault.finding === null ? null : diagnose(patient, fault.finding, directory),
+    holdFault(target, fault, faultMs),
+    isKafka || fault.finding === null ? null : diagnose(target, fault.finding, directory),
   ]);
   const idleShare = (idleMsPerCore() - idleBeforeMs) / faultMs;
   say(`healed; the CPU was ${Math.round(100 * idleShare)} % idle`);
@@ -83,7 +83,7 @@ function idleMsPerCore(): number {
 /** Resolves once each flow has worked in every partition. */
 async function startApplications(
   { kinds, fault, directory }: Trial,
-  { victim, others }: Patient,
+  { victim, others }: Target,
 ): Promise<Application[]> {
   const addresses = [victim, ...others].map(({ clientAddress }) => clientAddress);
   const applications: Application[] = [];

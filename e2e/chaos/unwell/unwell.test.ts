@@ -18,7 +18,7 @@ test.each([
   expect(checkHistory(buildHistory('t', 7, [flow.toReader('records')]))).toMatchObject(findings);
 });
 
-test('a flow times first arrivals, and never takes a lack of them for speed', () => {
+test('a flow times first arrivals, and gives missing records an infinite latency', () => {
   const flow = new Flow([0, 100, 200], true);
   flow.arrived(0, 900);
   flow.arrived(1, 110);

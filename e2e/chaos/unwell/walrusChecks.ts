@@ -10,7 +10,7 @@ import { judge } from '../../history/judge.ts';
 import { buildHistory } from '../../history/numbers.ts';
 import { ClientProcess } from '../../kafka/clientProcess.ts';
 import { WALRUS } from '../../launcher/nodeProcess.ts';
-import type { Patient } from './faults.ts';
+import type { Target } from './faults.ts';
 import { TOPIC_FLOWS } from './application.ts';
 import type { Application } from './application.ts';
 import { identifyNumber } from './flow.ts';
@@ -44,7 +44,7 @@ async function runDoctor(hosts: readonly Host[], directory: string): Promise<rea
 
 /** Call it when the fault begins. `doctor` gets all addresses, as it would from an operator. */
 export async function diagnose(
-  { victim, others }: Patient,
+  { victim, others }: Target,
   finding: string,
   directory: string,
 ): Promise<Diagnosis> {
