@@ -5,7 +5,7 @@
 import fs from 'node:fs';
 import os from 'node:os';
 import { setTimeout as delay } from 'node:timers/promises';
-import { closed, startProgram } from './processes.ts';
+import { run } from '../scripts/tools/commands.ts';
 import { spreadOf } from './stats.ts';
 
 const SYNC_MS_MAX = 60_000;
@@ -52,7 +52,9 @@ const LINUX: Machine = {
   ticks: () => parseTicks(fs.readFileSync('/proc/stat', 'utf8')),
   nowMs: () => performance.now(),
   sleep: (ms) => delay(ms),
-  sync: () => closed(startProgram(['sync'], 'ignore', SYNC_MS_MAX), 'sync'),
+  async sync() {
+    await run('sync', [], { timeoutMs: SYNC_MS_MAX });
+  },
 };
 
 /** Of an attempt. */
@@ -120,9 +122,7 @@ export class QuietMachine {
     return stolen > STOLEN_PERCENT_MAX && this.#repeatedMs < ALL_REPEATS_MS_MAX;
   }
 
-  async #attempt<Result>(
-    leg: () => Promise<Result>,
-  ): Promise<Attempt<Result>> {
+  async #attempt<Result>(leg: () => Promise<Result>): Promise<Attempt<Result>> {
     await this.#machine.sync();
     const busy = await this.#wait();
     const before = this.#machine.ticks();

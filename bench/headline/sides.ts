@@ -93,7 +93,11 @@ export async function startKafka(directory: string, setup: Setup): Promise<Side>
     'ssl.truststore.type=PEM',
     `ssl.truststore.location=${caFile}`,
   ];
-  const { cluster, remove } = await startBrokers(directory, setup.nodeCount, setup.hasTls ? tls : []);
+  const { cluster, remove } = await startBrokers(
+    directory,
+    setup.nodeCount,
+    setup.hasTls ? tls : [],
+  );
   return {
     name: sideName(KAFKA_NAME, setup),
     directory,

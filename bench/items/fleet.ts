@@ -143,7 +143,10 @@ export const FLEET_ITEMS: readonly Measurement[] = [
     name: 'fleet-walrus',
     title: 'hundreds of greedy clients beside a small one',
     async measure({ directory }: BenchContext): Promise<Figure[]> {
-      const cluster = await Cluster.start({ directory: path.join(directory, 'fleet'), nodesCount: 3 });
+      const cluster = await Cluster.start({
+        directory: path.join(directory, 'fleet'),
+        nodesCount: 3,
+      });
       return await measureOn(cluster.addresses, cluster.pids).finally(() => cluster.remove());
     },
   },

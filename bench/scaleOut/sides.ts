@@ -23,7 +23,11 @@ export interface Side {
 }
 
 export async function startWalrus(directory: string): Promise<Side> {
-  const cluster = await Cluster.start({ directory, nodesCount: NODES_BEFORE, spareCount: NODES_ADDED });
+  const cluster = await Cluster.start({
+    directory,
+    nodesCount: NODES_BEFORE,
+    spareCount: NODES_ADDED,
+  });
   return {
     name: 'Walrus',
     addresses: cluster.nodes.map(({ clientAddress }) => clientAddress),
@@ -40,10 +44,7 @@ export async function startKafka(directory: string): Promise<Side> {
   const reassign = (args: readonly string[], json: string): Promise<string> => {
     const file = path.join(directory, 'reassignment.json');
     fs.writeFileSync(file, json);
-    return driver.tool('reassign.ReassignPartitionsCommand', cluster.addresses, [
-      ...args,
-      file,
-    ]);
+    return driver.tool('reassign.ReassignPartitionsCommand', cluster.addresses, [...args, file]);
   };
   return {
     name: KAFKA_NAME,

@@ -62,7 +62,9 @@ export class Load {
     const limits = { recordBytesMax: 16 * KIB, perSecond: 500, inFlightMax: 512 };
     const stream = { ...common(TOPICS.stream), ...limits };
     writers.push(new BinaryWriter(stream, 'stream', STREAM_BATCH_BYTES));
-    this.retained = hasRetained ? new LogReader({ world, addresses: home(2), topic: RETAINED_TOPIC, hasRetention: true }) : null;
+    this.retained = hasRetained
+      ? new LogReader({ world, addresses: home(2), topic: RETAINED_TOPIC, hasRetention: true })
+      : null;
     if (hasRetained) {
       const retained = { recordBytesMax: 4 * KIB, perSecond: 300, inFlightMax: 256 };
       const options = { ...common(RETAINED_TOPIC), ...retained };

@@ -28,7 +28,9 @@ test(
     const logDir = fs.mkdtempSync(path.join(os.tmpdir(), 'walrus-reports-'));
     const store = fs.mkdtempSync(path.join(logDir, 'store-'));
     const failures: string[] = [];
-    const node = await createNode(logDir, 1, { onUnexpectedEnd: (message) => failures.push(message) });
+    const node = await createNode(logDir, 1, {
+      onUnexpectedEnd: (message) => failures.push(message),
+    });
     const run = async (line: string, exitCode = 0): Promise<string> => {
       const { out, err } = await runChecked(node.clientAddress, line, exitCode);
       return out + err;

@@ -4,7 +4,7 @@ import * as os from 'node:os';
 import * as path from 'node:path';
 import { expect, test } from '@jest/globals';
 import { WALRUS, createNode } from '../launcher/nodeProcess.ts';
-import { waitForOutput, walrus } from './walrus.ts';
+import { waitForOutput } from './walrus.ts';
 
 const WITHIN_MS = 60_000;
 
@@ -25,7 +25,8 @@ test(
       await waitForOutput(old.clientAddress, 'cluster backup', 'backed up cluster');
       empty.command = old.command = [WALRUS, 'cluster', 'restore', '--yes'];
       empty.start(flags);
-      await waitForOutput(old.clientAddress,
+      await waitForOutput(
+        old.clientAddress,
         `doctor --http ${empty.httpAddress}`,
         `is on node 2 (${old.peerAddress})`,
       );

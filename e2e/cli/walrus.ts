@@ -23,11 +23,7 @@ export interface Outcome {
  * @param address - As in `WALRUS_ADDR`; empty for commands that need no cluster or have `--addr`.
  * @param ask - Answers questions, as a user at a terminal would.
  */
-export async function walrus(
-  address: string,
-  line: CommandLine,
-  ask?: Ask,
-): Promise<Outcome> {
+export async function walrus(address: string, line: CommandLine, ask?: Ask): Promise<Outcome> {
   const out: Buffer[] = [];
   let err = '';
   const code = await dispatch(typeof line === 'string' ? line.split(' ') : line, {
@@ -46,7 +42,11 @@ export async function walrus(
 }
 
 /** Runs a command line. @throws {Error} if it has another exit code. */
-export async function runChecked(address: string, line: CommandLine, exitCode = 0): Promise<Outcome> {
+export async function runChecked(
+  address: string,
+  line: CommandLine,
+  exitCode = 0,
+): Promise<Outcome> {
   const outcome = await walrus(address, line);
   if (outcome.code === exitCode) return outcome;
   const { code, out, err } = outcome;

@@ -111,8 +111,7 @@ test("Python's JSON is searched, shown and filtered exactly", async () => {
 });
 
 test("the console and the CLI list a topic's consumers and the connected clients", async () => {
-  const cli = async (line: string) =>
-    (await walrus(site.cluster.addresses.join(), line)).out;
+  const cli = async (line: string) => (await walrus(site.cluster.addresses.join(), line)).out;
   await site.api('POST /groups/billing/reset', { topic: 'people', to: '1' });
   await site.api('POST /queues/mail/receive', { topic: 'people' });
   await site.client.subscribe({ topics: ['people'], group: 'audit' });

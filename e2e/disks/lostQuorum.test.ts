@@ -65,7 +65,8 @@ async function expectRecords(node: NodeProcess, records: string): Promise<void> 
 
 async function begin(commit?: string, hasStore = false): Promise<void> {
   directory = fs.mkdtempSync(path.join(os.tmpdir(), 'walrus-quorum-'));
-  const command = commit === undefined ? NODE_COMMAND : checkOut(commit, path.join(directory, 'old'));
+  const command =
+    commit === undefined ? NODE_COMMAND : checkOut(commit, path.join(directory, 'old'));
   const settings = hasStore ? ['--object-store', path.join(directory, 'bucket')] : [];
   cluster = await Cluster.start({ nodesCount: 3, directory, command, settings });
   survivor = assertDefined(cluster.nodes[2], 'There are three nodes');

@@ -36,7 +36,11 @@ function check(writer: Writer, readers: Reader[], rest: Partial<History> = {}): 
 }
 
 const ACK = 'acknowledged';
-const PRODUCER: Writer = { id: 0, isIdempotent: true, outcomes: [0, 1, 2, 3, 'unknown', 'unknown'] };
+const PRODUCER: Writer = {
+  id: 0,
+  isIdempotent: true,
+  outcomes: [0, 1, 2, 3, 'unknown', 'unknown'],
+};
 const PUTS: Writer = { id: 0, outcomes: [ACK, 'unknown', ACK, 'unknown', ACK, 'unknown'] };
 const THREE: Writer = { id: 0, outcomes: [ACK, ACK, ACK] };
 

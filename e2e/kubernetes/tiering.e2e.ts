@@ -11,7 +11,16 @@ import { ROOT } from '../kube/root.ts';
 import { addressesIn, pathsOf } from '../kube/spec.ts';
 import { BUCKET, KEYS, startSeaweed } from '../tiering/seaweed.ts';
 import type { Seaweed } from '../tiering/seaweed.ts';
-import { GROUP, RECORD_BYTES, TOPIC, USER, asUser, readAll, readInGroup, write } from './bulkRecords.ts';
+import {
+  GROUP,
+  RECORD_BYTES,
+  TOPIC,
+  USER,
+  asUser,
+  readAll,
+  readInGroup,
+  write,
+} from './bulkRecords.ts';
 import { TestedCluster } from './testedCluster.ts';
 
 const MS_MAX = 600_000;

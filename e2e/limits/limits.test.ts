@@ -25,12 +25,7 @@ function testAt(names: string, max: number, body: () => Promise<void>): void {
       if (!url.endsWith('/state/limits.ts')) return loaded;
       return { ...loaded, source: String(loaded.source).replace(/(${names}) = .*/g, '$1 = ${max};') };
     } });`;
-  const command = [
-    '--import',
-    `data:text/javascript,${encodeURIComponent(hook)}`,
-    WALRUS,
-    'node',
-  ];
+  const command = ['--import', `data:text/javascript,${encodeURIComponent(hook)}`, WALRUS, 'node'];
   testInFull(
     `the advice at ${names} works`,
     async () => {
@@ -75,7 +70,11 @@ for (const [name, limit, scope, remedy] of [
     expect(metrics).toContain(`walrus_limit_usage_ratio{limit="${limit}"} 1`);
     const { nodeId } = (await cluster.leaderOf('orders'))!;
     for (const line of [`node decommission ${nodeId}`, 'node list', 'doctor']) {
-      await waitForOutput(cluster.addresses.join(), line, `orders/0 cannot roll over, because the ${scope} is at its limit of 5`);
+      await waitForOutput(
+        cluster.addresses.join(),
+        line,
+        `orders/0 cannot roll over, because the ${scope} is at its limit of 5`,
+      );
     }
     await run(remedy);
     await waitFor('the node has left', WHOLE_MS_MAX, async () => {

@@ -67,7 +67,9 @@ describe('operators on a real API server', () => {
       })),
     );
     const objects = await renderChart(installation, [`--set=operator.watchNamespace=${NAMESPACE}`]);
-    await cluster.apply(objects.filter(({ kind }) => isOurs || kind !== 'CustomResourceDefinition'));
+    await cluster.apply(
+      objects.filter(({ kind }) => isOurs || kind !== 'CustomResourceDefinition'),
+    );
     await cluster.kubectl(['wait', '--for=condition=Established', 'crd/walrusclusters.walrus.io']);
     await writeKubeconfig(installation);
     // The first start of a checkout compiles it, which takes memory that no later one takes.

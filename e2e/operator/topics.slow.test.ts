@@ -26,7 +26,6 @@ import { canAuthenticate } from '../../operator/observe/userClient.ts';
 import { Cluster } from '../launcher/cluster.ts';
 import { waitFor } from '../../scripts/tools/wait.ts';
 
-const ROOT = path.resolve(__dirname, '..', '..');
 const TEST_MS_MAX = 120_000;
 const WAIT_MS_MAX = 60_000;
 const LEASE = 'system/operators';

@@ -131,8 +131,7 @@ describe('the image in a pod', () => {
   async function walrus(args: readonly string[], input = ''): Promise<string> {
     const { status } = (await cluster.get(['pod', POD, '-n', NAMESPACE])) as Pod;
     const all = [...args, '--addr', `${status.podIP}:9091`];
-    if (cluster instanceof LocalCluster)
-      return run(process.execPath, [WALRUS, ...all], { input });
+    if (cluster instanceof LocalCluster) return run(process.execPath, [WALRUS, ...all], { input });
     const command = ['exec', '-i', POD, '-n', NAMESPACE, '--', 'walrus', ...all];
     return cluster.kubectl(command, input);
   }

@@ -75,7 +75,11 @@ async function original(): Promise<void> {
   });
   running.push({ kill: () => cluster.end() });
   await step('wrong keys and a missing bucket are named, and fixed without a restart', async () => {
-    await waitForOutput(cluster.addresses.join(), 'doctor', /AccessDenied[^]*credentials are wrong/);
+    await waitForOutput(
+      cluster.addresses.join(),
+      'doctor',
+      /AccessDenied[^]*credentials are wrong/,
+    );
     writeKeys(keysDir);
     await waitForOutput(cluster.addresses.join(), 'cluster status', /the bucket does not exist/);
     await createBucket(server.endpoint, Bucket);
@@ -84,7 +88,11 @@ async function original(): Promise<void> {
   await step('evicted records are read from the bucket', async () => {
     await succeeds(cluster, 'topic create log --segment-bytes 10MiB --local-retention 1s');
     await produce(cluster, 0, 28_000);
-    await waitForOutput(cluster.addresses.join(), 'topic describe log', /, [1-9]\d+\.\. on the disks/);
+    await waitForOutput(
+      cluster.addresses.join(),
+      'topic describe log',
+      /, [1-9]\d+\.\. on the disks/,
+    );
     await reads(cluster, '--group readers -n 1234', 0, 1234);
     await reads(cluster, '--from 2020-01-01', 0, 28_000);
   });

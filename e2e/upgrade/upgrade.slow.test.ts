@@ -156,7 +156,8 @@ async function upgrade(
     }
   };
   const rollAll = async (): Promise<void> => {
-    for (const each of [NODE_COMMAND, command, NODE_COMMAND]) await roll(cluster, each, checkUnderLoad);
+    for (const each of [NODE_COMMAND, command, NODE_COMMAND])
+      await roll(cluster, each, checkUnderLoad);
     await reachLevel(cluster);
     expect(await accessAnswers(cluster)).toEqual(['done']);
     const told = await walrus(cluster.addresses.join(','), ['cluster', 'upgrade', '--finish']);

@@ -85,7 +85,10 @@ export class Workload {
 
   /** Waits until the group receives records that each producer has yet to send. */
   async progress(): Promise<void> {
-    const goals = this.#acknowledged.map((each) => ({ ...each, count: each.recorder.producedCount }));
+    const goals = this.#acknowledged.map((each) => ({
+      ...each,
+      count: each.recorder.producedCount,
+    }));
     for (const { topic, recorder, count } of goals) {
       await waitFor(`records flow through ${topic}`, WAIT_MS_MAX, () => {
         expectRunning(this.#consumers);
