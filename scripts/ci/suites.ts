@@ -111,7 +111,7 @@ export const VERIFY: readonly VerifiedSuite[] = [
     row('kafka/access', 6, 'npm run e2e:kafka -- access'),
     row('kafka/acceptance', 6, 'npm run e2e:kafka -- acceptance'),
     row('kafka/tools', 3, 'npm run e2e:kafka -- tools'),
-    row('kafka/failover', 4, 'npm run e2e:kafka -- failover'),
+    row('kafka/failover', 6, 'npm run e2e:kafka -- failover'),
     row('kafka/closes', 4, 'npm run e2e:kafka -- closes', { needs: 'go' }),
     row('kafka/queues', 6, 'npm run e2e:kafka -- queues'),
     row('kafka/scale', 5, 'npm run e2e:kafka -- scale', { needs: 'go' }),
