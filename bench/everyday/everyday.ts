@@ -12,6 +12,7 @@ import { KafkaDriver, javaWithKafka } from '../kafkaDriver.ts';
 import { readDeviceWrites } from '../machine.ts';
 import { rewriteMarked } from '../documents.ts';
 import { stopAll, threadMs } from '../processes.ts';
+import { writeReadmeTable } from '../readmeTable.ts';
 import { BUSY_RATE, USUAL_RATE, everydayTable, requestSizingTable } from './tables.ts';
 import type { EverydayResults, Round } from './tables.ts';
 
@@ -68,9 +69,9 @@ export async function runEveryday(argv: readonly string[], machine: string): Pro
   process.stdout.write(`${[...comparison, requestSizingTable(ours)].join('\n\n')}\n`);
   if (!options.writesDocuments) return;
   const page = path.join(ROOT, 'docs/benchmarks.md');
-  rewriteMarked(path.join(ROOT, 'README.md'), 'everyday', comparison);
   rewriteMarked(page, 'everyday', comparison);
   rewriteMarked(page, 'requests', [requestSizingTable(ours)]);
+  writeReadmeTable(ROOT);
 }
 
 /** @throws {Error} with what is wrong. */

@@ -47,9 +47,3 @@ function winnerOf(ratio: number): Comparison['ahead'] {
   if (Number.isNaN(ratio)) return 'failed';
   return ratio > 1 ? 'Walrus' : 'Kafka';
 }
-
-/** The named rows, and always the one in which Walrus does worst. */
-export function selectRows(all: readonly Comparison[], names: readonly string[]): Comparison[] {
-  const worst = Math.min(...all.map(({ ratio }) => ratio).filter(Number.isFinite));
-  return all.filter(({ row, ratio }) => names.includes(row.name) || ratio === worst);
-}

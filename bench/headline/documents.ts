@@ -3,8 +3,9 @@ import fs from 'node:fs';
 import path from 'node:path';
 import { KAFKA_NAME } from '../kafkaDriver.ts';
 import { rewriteMarked } from '../documents.ts';
+import { writeReadmeTable } from '../readmeTable.ts';
 import { ratioChart } from './chart.ts';
-import { compareRows, selectRows } from './comparisons.ts';
+import { compareRows } from './comparisons.ts';
 import type { Results } from './results.ts';
 import { joinPasses } from './rows.ts';
 import { sizingTable } from './sizing.ts';
@@ -13,9 +14,6 @@ import { comparisonTable, detailTable, failoverTable, problemsOf, warmUpTable } 
 const PAGE = 'docs/benchmarks.md';
 const CHART = 'images/headline.svg';
 const CHART_TEXT = "Each workload's ratio to Kafka, in speed and in the busiest thread's CPU time";
-/** Each kind of load, for the README. */
-const README_SPEED_ROWS = ['commit-1', 'steady-16', 'transact-16', 'read-100', 'write-100'];
-const README_THREAD_ROWS = ['commit-1', 'read-100', 'write-100'];
 
 /** The version, the day, the machine and the command. */
 export function headingOf({ version, machine, command }: Results): string {
@@ -36,17 +34,6 @@ export function writeHeadline(root: string, results: Results): void {
   ]);
   fs.writeFileSync(path.join(root, 'docs', CHART), chart);
 
-  rewriteMarked(path.join(root, 'README.md'), 'headline', [
-    `![${CHART_TEXT}](docs/${CHART})`,
-    comparisonTable('Workload', [
-      ...selectRows(speeds, README_SPEED_ROWS),
-      ...selectRows(tails, []),
-    ]),
-    comparisonTable("The busiest thread's CPU time", selectRows(threads, README_THREAD_ROWS)),
-    headingOf(results),
-    ...problems,
-  ]);
-
   const page = path.join(root, PAGE);
   rewriteMarked(page, 'headline', [
     headingOf(results),
@@ -58,6 +45,7 @@ export function writeHeadline(root: string, results: Results): void {
   rewriteMarked(page, 'failover', [failoverTable(sides)]);
   rewriteMarked(page, 'warm-up', [warmUpTable(results.passes)]);
   rewriteMarked(page, 'details', [detailTable(sides)]);
+  writeReadmeTable(root);
 }
 
 /** The same for `--sizing`. */

@@ -3,8 +3,9 @@ import os from 'node:os';
 import path from 'node:path';
 import { afterAll, expect, test } from '@jest/globals';
 import { KAFKA_NAME } from '../kafkaDriver.ts';
+import { selectRows } from '../readmeTable.ts';
 import { ratioChart } from './chart.ts';
-import { compareRows, selectRows } from './comparisons.ts';
+import { compareRows } from './comparisons.ts';
 import { writeHeadline, writeSizing } from './documents.ts';
 import { parseHeadlineOptions } from './options.ts';
 import { hasLevelledOff } from './levelRates.ts';
@@ -74,8 +75,9 @@ test('a comparison shows level, lost and failed rows', () => {
 });
 
 test('a selection always includes the worst row', () => {
-  const selected = selectRows(compareRows(SIDES, 'values'), ['write-16']);
-  expect(selected.map(({ row }) => row.name)).toEqual(['steady-16', 'write-16']);
+  const ratios = { failed: '-', worst: '0.50', other: '0.90', 'write, 16 partitions': '2.00' };
+  const rows = Object.entries(ratios).map(([title, ratio]) => [title, '', '', '', ratio]);
+  expect(selectRows(rows, ['write-16'])).toEqual([rows[1], rows[3]]);
 });
 
 test('the chart draws a loss as long as a win by the same factor, on the other side', () => {
@@ -186,10 +188,13 @@ test('a run rewrites the marked parts of the documents', () => {
   writeHeadline(root, RESULTS);
   writeSizing(root, RESULTS);
   const read = (name: string): string => fs.readFileSync(path.join(root, name), 'utf8');
+  expect(read('docs/benchmarks.md')).toContain('| 123,000 | 61,700 | 2.00 | Walrus |');
+  expect(read('docs/benchmarks.md')).toContain('| 2.00 | 1.00 | 0.50 | **Kafka** |');
+  expect(read('README.md')).toContain('| 30 small services: CPU time of all nodes |');
   for (const text of names.map(read)) {
     expect(text).toContain('Walrus 1.2.3, today, `npm run bench -- --headline --rounds');
-    expect(text).toContain('100 partitions | records/s | 123,000 | 61,700 | 2.00 | Walrus |');
-    expect(text).toContain('100 partitions | µs per record | 2.00 | 1.00 | 0.50 | **Kafka** |');
+    expect(text).toContain('100 partitions | records/s | 123,000 | 61,700 |');
+    expect(text).toContain('100 partitions | µs per record | 2.00 | 1.00 |');
     expect(text).toContain(`A warm-up of ${KAFKA_NAME} hit its limit`);
     expect(text).toContain(`\`read-16\` failed on ${KAFKA_NAME}`);
   }

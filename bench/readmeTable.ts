@@ -1,0 +1,52 @@
+/** The README's one table: an excerpt of docs/benchmarks.md, whichever benchmark has run last. */
+import fs from 'node:fs';
+import path from 'node:path';
+import { rewriteMarked } from './documents.ts';
+import { ROWS } from './headline/rows.ts';
+import { KAFKA_NAME } from './kafkaDriver.ts';
+import { table } from './report.ts';
+
+/** One of each kind of load. */
+const SPEED_ROWS = ['commit-1', 'steady-16', 'transact-16', 'read-100', 'write-100'];
+const THREAD_ROWS = ['read-100', 'write-100'];
+const HEADER = ['Workload', 'Unit', 'Walrus', KAFKA_NAME];
+const RATIO_COLUMN = HEADER.length;
+
+type Cells = readonly string[];
+
+export function writeReadmeTable(root: string): void {
+  const page = fs.readFileSync(path.join(root, 'docs/benchmarks.md'), 'utf8');
+  const speeds = readSection(page, 'headline');
+  const everyday = readSection(page, 'everyday');
+  const rows = [
+    ...prefixTitles('', selectRows(speeds.rows, SPEED_ROWS)),
+    ...prefixTitles('busiest thread: ', selectRows(readSection(page, 'threads').rows, THREAD_ROWS)),
+    ...prefixTitles('30 small services: ', everyday.rows),
+  ];
+  rewriteMarked(path.join(root, 'README.md'), 'figures', [
+    table(HEADER, rows),
+    `- Small services: ${everyday.notes}\n- The others: ${speeds.notes}`,
+  ]);
+}
+
+/** Returns the body of a section's table, and its sentences: the run and any problems. */
+function readSection(page: string, name: string): { rows: Cells[]; notes: string } {
+  const lines = (page.split(`<!-- ${name}: `)[1] ?? '').split('\n').slice(1);
+  const body = lines.filter((line) => line.startsWith('| ')).slice(1);
+  return {
+    rows: body.map((line) => line.slice(2, -2).split(' | ')),
+    notes: lines.filter((line) => /^[^|!]/.test(line)).join(' '),
+  };
+}
+
+/** The named rows, and always the one in which Walrus does worst. */
+export function selectRows(rows: readonly Cells[], names: readonly string[]): Cells[] {
+  const titles = ROWS.filter(({ name }) => names.includes(name)).map(({ title }) => title);
+  const ratios = rows.map((cells) => Number(cells[RATIO_COLUMN]));
+  const worst = ratios.indexOf(Math.min(...ratios.filter(Number.isFinite)));
+  return rows.filter(([title = ''], index) => titles.includes(title) || index === worst);
+}
+
+function prefixTitles(prefix: string, rows: readonly Cells[]): string[][] {
+  return rows.map(([title = '', ...rest]) => [prefix + title, ...rest].slice(0, HEADER.length));
+}
