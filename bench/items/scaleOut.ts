@@ -15,8 +15,9 @@ import type { BenchContext, Figure, Measurement } from '../types.ts';
 const DRIVER_SOURCE = path.resolve(import.meta.dirname, '../scaleOut/ScaleOutDriver.java');
 const TOPICS = Array.from({ length: 12 }, (_, index) => `service-${index + 1}`);
 const PARTITIONS = 4;
-const RECORD_BYTES = 15_000;
-const RECORDS_PER_SECOND = 300;
+/** Small enough for batches to grow: otherwise, cold JVMs on two cores never catch up. */
+const RECORD_BYTES = 1500;
+const RECORDS_PER_SECOND = 200;
 const WARM_UP_SECONDS = 40;
 const BEFORE_SECONDS = 30;
 const AFTER_SECONDS = 120;
