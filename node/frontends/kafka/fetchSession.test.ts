@@ -159,6 +159,22 @@ describe('a fetch session', () => {
     },
   );
 
+  test('on a distant follower, responds as soon as the record is there', async () => {
+    const distanceMs = 30;
+    const follower = members()[2]!;
+    const consumer = await new Consumer(follower).idle();
+    stage.cluster.network.distancesMs.set(follower.address, distanceMs);
+    await stage.produce(1);
+    expect((await consumer.fetch()).news).toEqual(['records, end 2']);
+
+    const poll = consumer.send(at(2));
+    await stage.cluster.run(3 * distanceMs);
+    await stage.produce(1);
+    const acknowledgedMs = stage.cluster.scheduler.nowMs;
+    expect((await stage.cluster.settled(poll)).news).toEqual(['records, end 3']);
+    expect(stage.cluster.scheduler.nowMs - acknowledgedMs).toBeLessThan(2 * distanceMs);
+  });
+
   test('does not stay silent on a replica that is cut off', async () => {
     const follower = members()[2]!;
     const consumer = await new Consumer(follower).idle();

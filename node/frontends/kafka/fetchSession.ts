@@ -180,9 +180,11 @@ export class FetchSession {
   #tryIdle(entry: SessionPartition): void {
     const { topic, partition, fetchOffset, highWatermark } = entry;
     if (this.id === 0 || topic === undefined) return;
+    const hasDelivered = fetchOffset !== highWatermark;
+    if (hasDelivered && !this.#idle.wakesConfirmed({ topic, partition })) return;
     if (!this.#idle.add({ topic, partition, offset: highWatermark as Offset }, entry)) return;
     this.#active.delete(entry);
-    if (fetchOffset !== highWatermark) this.#delivered.push(entry);
+    if (hasDelivered) this.#delivered.push(entry);
   }
 }
 

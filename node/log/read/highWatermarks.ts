@@ -135,6 +135,11 @@ export class HighWatermarks {
     return queries.map(({ end }) => end);
   }
 
+  /** Whether this node has learned the present end without a request: as leader, or by notice. */
+  isConfirmedLocally(name: PartitionName): boolean {
+    return this.#confirmHere(name, -Infinity) !== null;
+  }
+
   #confirmHere(name: PartitionName, sinceMs: number): PartitionEnd | null {
     const segment = this.#lastSegment(name);
     if (segment === undefined) return null;

@@ -52,6 +52,14 @@ export class IdlePartitions<Item> implements WakeUp {
     });
   }
 
+  /**
+   * Whether a wake-up is likely to come with a confirmed end. A distant follower gets no notices,
+   * so its fetches had better confirm while they wait than a round trip after the record.
+   */
+  wakesConfirmed(name: PartitionName): boolean {
+    return this.#services.reader.watermarks.isConfirmedLocally(name);
+  }
+
   /** @returns false unless a local replica ends at the offset, and so will see more. */
   add({ topic, partition, offset }: FetchPartition, item: Item): boolean {
     const { context, router, progress } = this.#services;
