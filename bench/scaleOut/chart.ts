@@ -43,7 +43,7 @@ export function drawTimelines(timelines: readonly Timeline[]): string {
 function drawPlot(intervals: readonly Interval[], { left, top, key, all }: Plot): string[] {
   const first = Math.min(...all.map(({ atSeconds }) => atSeconds));
   const last = Math.max(...all.map(({ atSeconds }) => atSeconds));
-  const highest = Math.ceil(Math.max(...all.flatMap((each) => each[key])));
+  const highest = Math.ceil(10 * Math.max(...all.flatMap((each) => each[key]))) / 10;
   const toX = (seconds: number): number =>
     Math.round(left + (PLOT_WIDTH * (seconds - first)) / (last - first));
   const toY = (value: number): number => Math.round(top + PLOT_HEIGHT * (1 - value / highest));
