@@ -64,6 +64,20 @@ describe('a node that is decommissioned', () => {
     expectWhole(scenario);
   });
 
+  test('has nothing to hand over if it is stopped before it hears of its removal', async () => {
+    const scenario = await Scenario.start({ nodeCount: 4 });
+    const { cluster } = scenario;
+    const leader = scenario.metadataLeader();
+    const machine = cluster.machines.find((each) => each !== leader)!;
+    const { drain } = machine.parts!;
+    await setLeaving(scenario, machine.nodeId);
+    await cluster.runUntil(() => !leader.parts!.metadata.state.nodes.has(machine.nodeId), 20_000);
+    drain.beginStop();
+    expect(drain.isHandingOver).toBe(true);
+    await cluster.runUntil(() => hasLeft(machine), 20_000);
+    expect(drain.isHandingOver).toBe(false);
+  });
+
   test.each(['NODE_REMOVED', 'DISK_REFUSED'])(
     'or given up while cut off stops later with %s',
     async (code) => {

@@ -153,6 +153,7 @@ export class Drain {
   get isLeaderless(): boolean {
     const { session, clock, leaderlessMs } = this.#options;
     if (session.isFresh) return false;
+    if (session.refusal !== null) return true;
     return !this.#isDraining || clock.monotonicMs() - this.#heardMs >= leaderlessMs;
   }
 
