@@ -104,6 +104,8 @@ export const FEATURES = {
   loadReports: 8,
   /** A leader confirms a high watermark to a follower with readers, without a request. */
   commitNotices: 8,
+  /** A decommission waits for producers that cannot retry safely. */
+  producerWaits: 8,
 } as const;
 
 export type Feature = keyof typeof FEATURES;

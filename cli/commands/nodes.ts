@@ -138,6 +138,6 @@ function progressOf({ nodeId, usedBytes, isVoter, departure }: NodeDescription):
         ? `deleting ${counted(deletions, 'replica')} that other nodes now hold`
         : isVoter
           ? 'handing its vote over to another node'
-          : 'it is empty and is being removed';
+          : 'it is empty and is being removed once its producers have moved, within 6 min';
   return `node ${nodeId} is leaving: ${left}${problem === '' ? '' : `; ${problem}`}`;
 }

@@ -79,7 +79,11 @@ export const decommission: LongFault = async (run, { choice }, meanwhile) => {
 };
 
 /** It may take long, but must continue. @throws {DeadlineError} */
-export async function untilLeft(cluster: Cluster, nodeId: number): Promise<void> {
+export async function untilLeft(
+  cluster: Cluster,
+  nodeId: number,
+  producerWaitMs = 0,
+): Promise<void> {
   let least = Infinity;
   let movedMs = performance.now();
   for (;;) {
@@ -90,9 +94,10 @@ export async function untilLeft(cluster: Cluster, nodeId: number): Promise<void>
     const left = openCopies + copies + deletions;
     if (left < least) movedMs = performance.now();
     least = Math.min(least, left);
-    if (performance.now() - movedMs > WHOLE_MS_MAX) {
+    const limitMs = WHOLE_MS_MAX + (left === 0 ? producerWaitMs : 0);
+    if (performance.now() - movedMs > limitMs) {
       const what = `node ${nodeId} gives away a copy, of which it has ${left}`;
-      throw new DeadlineError(`not within ${WHOLE_MS_MAX} ms: ${what}: ${problem}`);
+      throw new DeadlineError(`not within ${limitMs} ms: ${what}: ${problem}`);
     }
     await pause(LOOK_MS);
   }

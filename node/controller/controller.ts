@@ -28,7 +28,7 @@ import { FeatureLevels } from './featureLevels.ts';
 import type { Evacuator } from './placement/evacuator.ts';
 import { FactorChanges } from './placement/factorChanges.ts';
 import { Mover } from './placement/mover.ts';
-import type { MoveSettings } from './placement/mover.ts';
+import type { MoveSettings, MoverOptions } from './placement/mover.ts';
 import { nextMembershipChange } from './membership.ts';
 import { Recovery } from './recovery/recovery.ts';
 import type { UncleanEnd } from './recovery/recovery.ts';
@@ -67,7 +67,7 @@ export interface ControllerOptions {
   readonly buffers: BufferPool;
   readonly timing: Pick<NodeTiming, 'sessionTimeoutMs' | 'upgradeHoldMs'>;
   readonly moves: MoveSettings;
-  readonly bounds: BalancerOptions['bounds'];
+  readonly bounds: BalancerOptions['bounds'] & MoverOptions['bounds'];
 }
 
 export class Controller {

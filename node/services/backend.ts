@@ -18,6 +18,7 @@ import { ShareSessions } from '../coordinators/shares/shareSessions.ts';
 import { Transactions } from '../coordinators/transactions/transactions.ts';
 import { AppendQueues } from '../log/append/appendQueues.ts';
 import { Appender } from '../log/append/appender.ts';
+import { FragileProducers } from '../log/append/fragileProducers.ts';
 import { Handovers } from '../log/append/handovers.ts';
 import { serveLeaderProducers } from '../log/append/leaderProducers.ts';
 import { ProducerIds } from '../log/append/producerIds.ts';
@@ -50,6 +51,7 @@ export class Backend {
   readonly appender: Appender;
   readonly merger: PutMerger;
   readonly handovers: Handovers;
+  readonly fragileProducers: FragileProducers;
   readonly producerIds: ProducerIds;
   readonly fetcher: Fetcher;
   readonly offsets: OffsetLookup;
@@ -133,6 +135,7 @@ export class Backend {
     this.traffic = new ClusterTraffic(context);
     this.sizes = new TopicSizes(context);
     this.handovers = new Handovers(context, this.#queues);
+    this.fragileProducers = new FragileProducers(context);
     const deadLetters = new DeadLetters(context, this.appender, authorizer);
     this.shares = new LocalShares(reading, this.fetcher, deadLetters);
     this.shareSessions = new ShareSessions(this.shares);

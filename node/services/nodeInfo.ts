@@ -4,6 +4,7 @@ import type { NodeId } from '../../base/units.ts';
 import type { ScramMath } from '../../protocol/scram.ts';
 import type { ProducerConnection } from '../log/append/handovers.ts';
 import { raisedFrameLimit } from '../log/append/recordLimit.ts';
+import type { FragileProducers } from '../log/append/fragileProducers.ts';
 import type { LeaderMoves } from '../log/leaderMoves.ts';
 import type { IdlePartitions } from '../log/read/idlePartitions.ts';
 import type { PartitionName } from '../log/router.ts';
@@ -43,6 +44,10 @@ export class NodeInfo {
   /** For responses only after the partition has been authorized. */
   get moves(): LeaderMoves {
     return this.#backend.handovers.moves;
+  }
+
+  get fragileProducers(): FragileProducers {
+    return this.#backend.fragileProducers;
   }
 
   /** Empty if none is configured. */

@@ -58,7 +58,11 @@ const RESTART_MS = 1;
 export const SIM_SCRUB: ScrubSettings = { intervalMs: 1000, bytesPerSecond: 16 * MIB };
 
 /** Segments are small in a run, and so are the differences between disks. */
-export const SIM_MOVES: MoveSettings = { bytesPerSecond: 4 * MIB, unevenBytesMin: 16 * KIB };
+export const SIM_MOVES: MoveSettings = {
+  bytesPerSecond: 4 * MIB,
+  unevenBytesMin: 16 * KIB,
+  producerWaitMs: 2000,
+};
 
 /** A run has few keys, and its passes must still fill their maps. */
 export const SIM_COMPACTION: CompactionSettings = {

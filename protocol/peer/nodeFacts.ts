@@ -51,6 +51,14 @@ export const REACHED_BOUNDS = apiOf({
   response: struct({ names: list(text) }),
 });
 
+/** CountFragileProducers, from feature level 8: the connections that a decommission waits for. */
+export const COUNT_FRAGILE_PRODUCERS = apiOf({
+  apiKey: INTERNAL_API_KEY_MIN + 231,
+  name: 'CountFragileProducers',
+  request: NOTHING,
+  response: struct({ count: u32 }),
+});
+
 const SEED_STATE_RESPONSE = struct({
   nodeId: u32,
   address: text,

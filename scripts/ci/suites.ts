@@ -114,7 +114,7 @@ export const VERIFY: readonly VerifiedSuite[] = [
     row('kafka/failover', 6, 'npm run e2e:kafka -- failover'),
     row('kafka/closes', 4, 'npm run e2e:kafka -- closes', { needs: 'go' }),
     row('kafka/queues', 6, 'npm run e2e:kafka -- queues'),
-    row('kafka/scale', 5, 'npm run e2e:kafka -- scale', { needs: 'go' }),
+    row('kafka/scale', 10, 'npm run e2e:kafka -- scale', { needs: 'go' }),
     row('kafka/shapes', 4, 'npm run e2e:kafka -- shapes', { needs: 'go' }),
     row('kafka/mirror', 4, 'npm run e2e:kafka -- mirror', { needs: 'go' }),
     ...Object.entries(UPSTREAM_MINUTES).map(([name, minutes]) =>

@@ -4,6 +4,7 @@
  */
 import path from 'node:path';
 import { connect } from '../../../client/index.ts';
+import { PRODUCER_WAIT_MS_MAX } from '../../../node/controller/placement/producerWaits.ts';
 import { pause, waitFor } from '../../../scripts/tools/wait.ts';
 import type { Cluster } from '../../launcher/cluster.ts';
 import { untilLeft } from '../../chaos/longFaults.ts';
@@ -153,12 +154,14 @@ function listRedirectedFlows({ name, redirected }: Library): Flow[] {
   );
 }
 
-/** Decommissions the added nodes one by one, as the operator does. */
+/** Decommissions the added nodes together, since each waits for kafkajs to refresh its metadata. */
 async function scaleIn(cluster: Cluster): Promise<Outcome> {
   const startMs = performance.now();
-  for (const node of cluster.nodes.filter(({ nodeId }) => isAdded(nodeId)).reverse()) {
-    await cluster.insist('decommission a node', (admin) => admin.decommissionNode(node.nodeId));
-    await untilLeft(cluster, node.nodeId);
+  const added = cluster.nodes.filter(({ nodeId }) => isAdded(nodeId));
+  for (const { nodeId } of added)
+    await cluster.insist('decommission a node', (admin) => admin.decommissionNode(nodeId));
+  for (const node of added) {
+    await untilLeft(cluster, node.nodeId, PRODUCER_WAIT_MS_MAX);
     await node.stop();
     cluster.retire(node);
   }

@@ -5,12 +5,10 @@
  * where the last one stopped.
  */
 import { supports } from '../../../base/cluster/features.ts';
-import type { Clock } from '../../../base/system/clock.ts';
 import { isWalrusError } from '../../../base/errors.ts';
 import type { Logger } from '../../../base/system/log.ts';
 import { nodeId } from '../../../base/units.ts';
 import type { NodeId } from '../../../base/units.ts';
-import type { MetadataService } from '../../metadata/types.ts';
 import { nodeOfServer } from '../../raft/types.ts';
 import type { RaftNode } from '../../raft/types.ts';
 import type { Command } from '../../state/commands.ts';
@@ -22,6 +20,8 @@ import { transferLeadership } from '../leadershipTransfer.ts';
 import { EVEN_PART, UNEVEN_PART, evacuation, evenOut } from './movePlan.ts';
 import type { MoveView, Space } from './movePlan.ts';
 import type { Candidate } from './placement.ts';
+import { ProducerWaits } from './producerWaits.ts';
+import type { ProducerWaitsOptions } from './producerWaits.ts';
 import type { Roller } from './roller.ts';
 import type { Sessions } from '../liveness/sessions.ts';
 import { Spreader } from './spreader.ts';
@@ -52,12 +52,12 @@ export interface MoveSettings {
   readonly balancing?: BalanceMode;
   /** Multiplies the estimated cost of all work, so that a simulation needs little traffic. */
   readonly costFactor?: number;
+  /** Replaces `PRODUCER_WAIT_MS_MAX`, for a simulation. */
+  readonly producerWaitMs?: number;
 }
 
-export interface MoverOptions {
-  readonly clock: Clock;
+export interface MoverOptions extends ProducerWaitsOptions {
   readonly logger: Logger;
-  readonly metadata: MetadataService;
   readonly raft: RaftNode;
   readonly sessions: Sessions;
   readonly spaceOf: (id: NodeId) => Space | undefined;
@@ -72,6 +72,7 @@ export class Mover {
   readonly departures: Departures;
   readonly evacuator: Evacuator;
   readonly #options: MoverOptions;
+  readonly #producerWaits: ProducerWaits;
   #spreader: Spreader;
   #evenTurn = 0;
   #nextMs = 0;
@@ -85,6 +86,7 @@ export class Mover {
     this.#options = options;
     this.departures = new Departures();
     this.evacuator = new Evacuator(options);
+    this.#producerWaits = new ProducerWaits(options, options.settings.producerWaitMs);
     this.#spreader = new Spreader(options);
   }
 
@@ -164,7 +166,7 @@ export class Mover {
     if (isVoter) return;
     const kept = metadata.segmentsByDisk.get(place.diskId)?.size ?? 0;
     if (kept === 0) {
-      if (!this.#hasRunningJobs(place.nodeId))
+      if (!this.#hasRunningJobs(place.nodeId) && this.#producerWaits.poll(place.nodeId))
         propose({ type: 'RemoveNode', nodeId: place.nodeId });
       return;
     }

@@ -19,6 +19,7 @@ import type { TopicWriter } from '../../services/produceService.ts';
 import type { Services } from '../../services/services.ts';
 import { failureOf } from './call.ts';
 import type { KafkaCall } from './call.ts';
+import { identifyLibrary } from './redirects/clientLibrary.ts';
 import { type BatchSequence, readSequence } from './redirects/produceRedirects.ts';
 import { claimOf } from './transactions.ts';
 
@@ -196,6 +197,8 @@ function rejectIfMoved(write: Write, { request, call, moves }: Writing): Partiti
 
 function acknowledge(write: Write, produced: Produced, { call, moves }: Writing): Partition {
   const response = stored(write.partition, produced);
+  if (write.sequence === null || identifyLibrary(call) === null)
+    call.services.node.fragileProducers.noteWrite(call.session, call.readMs);
   const move = call.session.produceRedirects.findAnnouncement(write, write.sequence, call);
   if (move === null) return response;
   moves.push(move);

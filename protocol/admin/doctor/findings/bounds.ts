@@ -47,6 +47,11 @@ const BOUNDS = {
     why: 'The load shifts faster than balancing may follow, so nodes stay uneven for longer. Spread the keys of the topics that keep moving',
     command: 'walrus node list',
   },
+  FragileProducers: {
+    what: 'removed a node that producers were still writing through',
+    why: 'A decommission waits six minutes for producers that cannot retry safely, so these may have lost or duplicated records. Set their metadata.max.age.ms to five minutes or less',
+    command: 'walrus cluster clients',
+  },
   RunningJobs: {
     what: 'handed over a partition before its jobs had finished',
     why: 'A planned move waits only for short jobs, so these were delivered again',

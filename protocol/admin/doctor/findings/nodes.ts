@@ -106,6 +106,7 @@ export const nodesDraining: Check = ({ nodes }) =>
 export const nodesLeaving: Check = ({ departures }) =>
   departures.map(({ nodeId, copies, problem }) => {
     const isStuck = problem !== '';
+    const left = copies > 0 ? counted(copies, 'replica') : 'only its clients';
     return {
       severity: isStuck ? 'warning' : 'notice',
       what: isStuck
@@ -113,7 +114,7 @@ export const nodesLeaving: Check = ({ departures }) =>
         : `Node ${nodeId} is leaving the cluster`,
       why: isStuck
         ? `Its decommission is stuck: ${problem}`
-        : `It is being decommissioned, and ${counted(copies, 'replica')} must still move`,
+        : `It is being decommissioned, and ${left} must still move`,
       command: `walrus node decommission ${nodeId} --wait   # or cancel-decommission`,
     };
   });

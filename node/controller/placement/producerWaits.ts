@@ -1,0 +1,68 @@
+/** Keeps an emptied node in the cluster while fragile producers write through it (ADR 0450). */
+import { supports } from '../../../base/cluster/features.ts';
+import { isWalrusError } from '../../../base/errors.ts';
+import type { Clock } from '../../../base/system/clock.ts';
+import type { NodeId } from '../../../base/units.ts';
+import { COUNT_FRAGILE_PRODUCERS } from '../../../protocol/peer/nodeFacts.ts';
+import type { MetadataService } from '../../metadata/types.ts';
+import type { PeerRpc } from '../../peers/types.ts';
+import type { LeavingNode } from '../../state/types.ts';
+import type { Sessions } from '../liveness/sessions.ts';
+
+/** By default, Kafka clients refresh their metadata every five minutes. */
+export const PRODUCER_WAIT_MS_MAX = 360_000;
+const REQUEST_TIMEOUT_MS = 2000;
+
+export interface ProducerWaitsOptions {
+  readonly clock: Clock;
+  readonly rpc: PeerRpc;
+  readonly metadata: MetadataService;
+  readonly sessions: Pick<Sessions, 'isAlive'>;
+  readonly bounds: { note(name: 'FragileProducers'): void };
+}
+
+interface Wait {
+  readonly untilMs: number;
+  isOver: boolean;
+}
+
+export class ProducerWaits {
+  readonly #options: ProducerWaitsOptions;
+  readonly #waitMsMax: number;
+  /** Each decommission has its own record, so a wait ends with a cancellation. */
+  readonly #waits = new WeakMap<LeavingNode, Wait>();
+
+  constructor(options: ProducerWaitsOptions, waitMsMax = PRODUCER_WAIT_MS_MAX) {
+    this.#options = options;
+    this.#waitMsMax = waitMsMax;
+  }
+
+  /** Returns whether an emptied node may be removed. If not, asks it again for the next call. */
+  poll(id: NodeId): boolean {
+    const { clock, metadata, sessions, bounds } = this.#options;
+    const leaving = metadata.state.leavingNodes.get(id);
+    const node = metadata.state.nodes.get(id);
+    if (leaving === undefined || node === undefined) return false;
+    if (!supports(metadata.state, 'producerWaits') || !sessions.isAlive(id)) return true;
+    const nowMs = clock.monotonicMs();
+    const wait = this.#waits.get(leaving) ?? { untilMs: nowMs + this.#waitMsMax, isOver: false };
+    this.#waits.set(leaving, wait);
+    if (wait.isOver) return true;
+    if (nowMs >= wait.untilMs) {
+      bounds.note('FragileProducers');
+      return true;
+    }
+    void this.#ask(node.peerAddress, wait);
+    return false;
+  }
+
+  async #ask(address: string, wait: Wait): Promise<void> {
+    const { rpc } = this.#options;
+    try {
+      const { count } = await rpc.call(address, COUNT_FRAGILE_PRODUCERS, null, REQUEST_TIMEOUT_MS);
+      wait.isOver = count === 0;
+    } catch (error) {
+      if (!isWalrusError(error)) throw error;
+    }
+  }
+}
