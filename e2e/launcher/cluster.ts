@@ -226,6 +226,8 @@ export class Cluster {
   /** Ends the cluster, and deletes its directory. */
   async remove(): Promise<void> {
     await this.end();
+    // The logs of a crash are kept.
+    if (this.failures.length > 0) throw new Error(this.failures.join('\n'));
     fs.rmSync(this.#directory, { recursive: true });
   }
 }
