@@ -4,13 +4,11 @@ import { performance } from 'node:perf_hooks';
 import type { Clock } from '../../base/system/clock.ts';
 import { type EventLoopLoad, SAMPLE_MS } from '../metrics/eventLoopLoad.ts';
 import type { HotPartition } from '../metrics/hotPartition.ts';
-import { MemoryReducer } from './v8Tuning.ts';
 
 const NS_PER_MS = 1e6;
 
 /** Samples until the clock ends. */
 export function watchEventLoop(clock: Clock, load: EventLoopLoad, hot: HotPartition): void {
-  const reducer = new MemoryReducer();
   let cpuWaitMs = 0;
   const sample = (): void => {
     const { user, system } = process.threadCpuUsage();
@@ -22,7 +20,6 @@ export function watchEventLoop(clock: Clock, load: EventLoopLoad, hot: HotPartit
       cpuWaitMs,
       hotPartition: hot.take(SAMPLE_MS),
     });
-    reducer.noteUtilization(load.recentUtilization ?? 0);
     clock.setTimer(SAMPLE_MS, sample);
   };
   sample();

@@ -1,8 +1,8 @@
 import { execFileSync } from 'node:child_process';
+import fs from 'node:fs';
 import process from 'node:process';
-import v8 from 'node:v8';
-import { expect, jest, test } from '@jest/globals';
-import { MemoryReducer } from './v8Tuning.ts';
+import { expect, test } from '@jest/globals';
+import { sourceFiles } from '../../scripts/sourceFiles.ts';
 
 function staysOptimized(preparation: string): string {
   const program = `
@@ -29,13 +29,10 @@ test('this version of V8 still needs the preparation', () => {
   expect(staysOptimized('')).toBe('false');
 });
 
-test('V8 knows the flag of the memory reducer, and its default is the one that is restored', () => {
-  const options = execFileSync(process.execPath, ['--v8-options'], { encoding: 'utf8' });
-  const setFlags = jest.spyOn(v8, 'setFlagsFromString').mockReturnValue();
-  const reducer = new MemoryReducer();
-  for (const utilization of [0.1, 0.9, 0.8, 0.1]) reducer.noteUtilization(utilization);
-  const flags = setFlags.mock.calls.flat();
-  setFlags.mockRestore();
-  const byDefault = /--memory-reducer-gc-count=\d+/.exec(options)?.[0];
-  expect(flags).toEqual(['--memory-reducer-gc-count=0', byDefault]);
+// V8 assumes constant flags. A change of `--memory-reducer-gc-count` can abort the process.
+test('a running node changes no V8 flag that the garbage collector reads', () => {
+  const flags = sourceFiles('.ts')
+    .filter((file) => /^(base|client|node|protocol)\//.test(file) && !file.endsWith('.test.ts'))
+    .flatMap((file) => fs.readFileSync(file, 'utf8').match(/setFlagsFromString.*/g) ?? []);
+  expect(flags).toEqual(["setFlagsFromString('--expose-gc');"]);
 });
