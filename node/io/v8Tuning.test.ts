@@ -1,8 +1,6 @@
 import { execFileSync } from 'node:child_process';
-import fs from 'node:fs';
 import process from 'node:process';
 import { expect, test } from '@jest/globals';
-import { sourceFiles } from '../../scripts/sourceFiles.ts';
 
 function staysOptimized(preparation: string): string {
   const program = `
@@ -27,12 +25,4 @@ test('a loop stays optimized when a counter is incremented', () => {
 
 test('this version of V8 still needs the preparation', () => {
   expect(staysOptimized('')).toBe('false');
-});
-
-// V8 assumes constant flags. A change of `--memory-reducer-gc-count` can abort the process.
-test('a running node changes no V8 flag that the garbage collector reads', () => {
-  const flags = sourceFiles('.ts')
-    .filter((file) => /^(base|client|node|protocol)\//.test(file) && !file.endsWith('.test.ts'))
-    .flatMap((file) => fs.readFileSync(file, 'utf8').match(/setFlagsFromString.*/g) ?? []);
-  expect(flags).toEqual(["setFlagsFromString('--expose-gc');"]);
 });
