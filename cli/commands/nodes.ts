@@ -64,7 +64,7 @@ export const nodeDecommission: CommandBody = {
     FEATURE_UNAVAILABLE: 'see `walrus cluster upgrade`',
   },
   notes: [
-    'Clients keep working. New segments go to other nodes, and each replica is copied before it is deleted, or evicted if the object store has it. The empty node then leaves the cluster and idles until you stop it. To reuse it, give it an empty data directory.',
+    'Clients keep working. New segments go to other nodes, and each replica is copied before it is deleted, or evicted if the object store has it. The empty node waits up to six minutes for producers that cannot retry safely. Then it leaves the cluster and idles until you stop it. To reuse it, give it an empty data directory.',
     'The decommission runs in the background and survives restarts. Rerun the command to see progress, or stop it with `walrus node cancel-decommission`.',
   ],
   async run(context) {
@@ -138,6 +138,6 @@ function progressOf({ nodeId, usedBytes, isVoter, departure }: NodeDescription):
         ? `deleting ${counted(deletions, 'replica')} that other nodes now hold`
         : isVoter
           ? 'handing its vote over to another node'
-          : 'it is empty and is being removed once its producers have moved, within 6 min';
+          : 'it is empty and is being removed; producers may delay that by 6 min';
   return `node ${nodeId} is leaving: ${left}${problem === '' ? '' : `; ${problem}`}`;
 }

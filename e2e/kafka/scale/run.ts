@@ -154,7 +154,7 @@ function listRedirectedFlows({ name, redirected }: Library): Flow[] {
   );
 }
 
-/** Decommissions the added nodes together, since each waits for kafkajs to refresh its metadata. */
+/** Decommissions the added nodes together, to wait only once for kafkajs's refresh. */
 async function scaleIn(cluster: Cluster): Promise<Outcome> {
   const startMs = performance.now();
   const added = cluster.nodes.filter(({ nodeId }) => isAdded(nodeId));

@@ -198,7 +198,7 @@ function rejectIfMoved(write: Write, { request, call, moves }: Writing): Partiti
 function acknowledge(write: Write, produced: Produced, { call, moves }: Writing): Partition {
   const response = stored(write.partition, produced);
   if (write.sequence === null || identifyLibrary(call) === null)
-    call.services.node.fragileProducers.noteWrite(call.session, call.readMs);
+    call.services.node.fragileProducers.noteWrite(call.session);
   const move = call.session.produceRedirects.findAnnouncement(write, write.sequence, call);
   if (move === null) return response;
   moves.push(move);

@@ -14,7 +14,7 @@ type Connection = Pick<ProducerConnection, 'whenEnded'>;
 
 export class FragileProducers {
   readonly #clock: Clock;
-  /** The time of the last write on each open connection. */
+  /** The time of the last acknowledgement on each open connection. */
   readonly #writtenMs = new Map<Connection, number>();
 
   constructor({ clock, parts }: ServerContext) {
@@ -22,10 +22,10 @@ export class FragileProducers {
     parts.rpc.handle(COUNT_FRAGILE_PRODUCERS, () => ({ count: this.#countActive() }));
   }
 
-  noteWrite(connection: Connection, atMs: number): void {
+  noteWrite(connection: Connection): void {
     if (!this.#writtenMs.has(connection))
       void connection.whenEnded.then(() => this.#writtenMs.delete(connection));
-    this.#writtenMs.set(connection, atMs);
+    this.#writtenMs.set(connection, this.#clock.monotonicMs());
   }
 
   #countActive(): number {

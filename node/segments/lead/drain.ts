@@ -147,8 +147,8 @@ export class Drain {
   }
 
   /**
-   * Whether this node has not heard of a metadata leader for longer than an election takes. Then no
-   * node can confirm what is pending, or take over.
+   * Whether this node has not heard of a metadata leader for longer than an election takes, or was
+   * rejected by it. Then no node can confirm what is pending, or take over.
    */
   get isLeaderless(): boolean {
     const { session, clock, leaderlessMs } = this.#options;

@@ -5,7 +5,7 @@ const MINUTE_MS = 60_000;
 const HOUR_MS = 60 * MINUTE_MS;
 
 export function progressOf({ copies, usedBytes, remainingMs }: LeavingNode): string {
-  if (copies === 0) return ': it is empty, and waits up to 6 min for its producers to move';
+  if (copies === 0) return ': it is empty, but producers may delay its removal by 6 min';
   const bytes = usedBytes === null ? '' : `, ${sizeOf(usedBytes)}`;
   const time = remainingMs === null ? '' : `, about ${durationOf(remainingMs)}`;
   return `: ${copies} ${copies === 1 ? 'replica' : 'replicas'}${bytes}${time} left`;

@@ -106,7 +106,8 @@ export const nodesDraining: Check = ({ nodes }) =>
 export const nodesLeaving: Check = ({ departures }) =>
   departures.map(({ nodeId, copies, problem }) => {
     const isStuck = problem !== '';
-    const left = copies > 0 ? counted(copies, 'replica') : 'only its clients';
+    const left =
+      copies > 0 ? `${counted(copies, 'replica')} must still move` : 'its replicas have moved';
     return {
       severity: isStuck ? 'warning' : 'notice',
       what: isStuck
@@ -114,7 +115,7 @@ export const nodesLeaving: Check = ({ departures }) =>
         : `Node ${nodeId} is leaving the cluster`,
       why: isStuck
         ? `Its decommission is stuck: ${problem}`
-        : `It is being decommissioned, and ${left} must still move`,
+        : `It is being decommissioned, and ${left}`,
       command: `walrus node decommission ${nodeId} --wait   # or cancel-decommission`,
     };
   });
