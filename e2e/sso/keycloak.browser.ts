@@ -40,7 +40,7 @@ function manual(): string {
     .replaceAll('/etc/tls', directory)
     .replace('10.0.0.9', '127.0.0.2')
     .replace('listen 443', `listen 127.0.0.1:${proxyPort}`)
-    .replace(/node(\d):9191/g, (_, id) => site.cluster.nodes[Number(id) - 1]!.httpAddress);
+    .replace(/10\.0\.0\.(\d):9191/g, (_, id) => site.cluster.nodes[Number(id) - 1]!.httpAddress);
 }
 
 async function bearer(realm: string, form: Record<string, string>) {

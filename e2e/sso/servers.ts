@@ -70,6 +70,9 @@ export function startKeycloak(directory: string, port: number): Promise<Stop> {
 
 /** Logs the node of each request in `upstreams.log`. Nodes see it as 127.0.0.2. */
 export function startNginx(directory: string, servers: string): Promise<Stop> {
+  // The manual's example addresses may be those of real hosts.
+  const foreign = /\bserver (?!127\.|\{)([^\s;]+)/.exec(servers)?.[1];
+  if (foreign !== undefined) throw new Error(`The upstream ${foreign} is not on this machine`);
   const temporary = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map(
     (name) => `${name}_temp_path ${name};`,
   );
