@@ -79,6 +79,8 @@ for (const version of testedReleases()) {
 
       const before = await sea.uids();
       const report = await sea.underLoad('upgraded', async () => {
+        // A released operator can set a new user's password twice, if its watch lags.
+        await sea.kubectl(['delete', 'events', '--field-selector=reason=UserChanged']);
         const apply = ['apply', '--server-side', '--force-conflicts', '-f', DEFINITIONS];
         await sea.kube.kubectl(apply);
         await sea.helmInstall(['--reset-then-reuse-values']);

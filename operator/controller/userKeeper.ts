@@ -60,10 +60,10 @@ export class UserKeeper {
   readonly #certificates: UserCertificates;
   readonly #reports: Reports;
   /**
-   * By UID: the version of a Secret that was rewritten with the same password. It is kept until the
-   * status has it, because that write can conflict, and the watch lags.
+   * By UID: the version of the Secret whose password the cluster has. It is kept until the status
+   * has it, because that write can conflict, and the watch lags.
    */
-  readonly #rewrittenVersions = new Map<string, string>();
+  readonly #appliedVersions = new Map<string, string>();
 
   constructor(options: UserKeeperOptions) {
     this.#options = options;
@@ -193,17 +193,18 @@ export class UserKeeper {
     password: UserPassword,
   ): Promise<void> {
     const name = userNameOf(user);
-    // Setting the same password again would invalidate the user's HTTP session tokens.
     const { uid } = user.metadata;
     const reported = user.status?.passwordVersion ?? '';
-    const applied = this.#rewrittenVersions.get(uid) ?? reported;
-    this.#rewrittenVersions.delete(uid);
-    if (names.has(name) && [password.version, password.earlierVersion].includes(applied)) {
-      if (password.version !== reported) this.#rewrittenVersions.set(uid, password.version);
-      return;
+    const applied = this.#appliedVersions.get(uid) ?? reported;
+    const isSet = names.has(name) && [password.version, password.earlierVersion].includes(applied);
+    // Setting the same password again would invalidate the user's HTTP session tokens.
+    if (!isSet) {
+      assertHeld(this.#options.term);
+      await admin.upsertUser({ name, password: password.password });
     }
-    assertHeld(this.#options.term);
-    await admin.upsertUser({ name, password: password.password });
+    if (password.version === reported) this.#appliedVersions.delete(uid);
+    else this.#appliedVersions.set(uid, password.version);
+    if (isSet) return;
     const what = names.has(name) ? 'has the password of' : 'was created with the password in';
     await this.#record(user, `The user ${name} ${what} the Secret ${password.secretName}`);
   }

@@ -164,6 +164,19 @@ describe('client properties', () => {
     },
   );
 
+  test('have a password that is set only once, although the status lags', async () => {
+    const world = await UserWorld.open();
+    const write = jest.spyOn(Reports.prototype, 'write');
+    write.mockImplementation((user) => Promise.resolve(user));
+    world.declare('shop');
+    await world.run(1000);
+    expectPassword(world, world.passwordIn(SECRET));
+    write.mockRestore();
+    world.inCluster.passwords.set('shop', 'untouched');
+    await world.run(3 * MINUTE_MS);
+    expect([world.reason('shop'), world.passwords]).toEqual(['AsDeclared', { shop: 'untouched' }]);
+  });
+
   test('omit a password that would add a line, and the status says so', async () => {
     const world = await UserWorld.open();
     world.putSecret('mine', 'a\ndebug=all');
