@@ -80,7 +80,6 @@ export const KUBERNETES_MINUTES: Readonly<Record<string, number>> = {
   'kubernetes/returningHosts': 7,
   'kubernetes/security': 6,
   'kubernetes/tiering': 8,
-  'kubernetes/upgrade': 14,
   'kubernetes/volumes': 10,
   'crd/crd': 3,
   'crd/oldest': 1,
@@ -153,7 +152,7 @@ export const VERIFY: readonly VerifiedSuite[] = [
     row('console', 4, 'npm run e2e:console --', { tests: '^e2e/console/' }),
     row('sso', 4, 'npm run e2e:sso --', { tests: '' }),
     ...FRAMEWORKS.map(frameworkRow),
-    ...sourceFiles('.e2e.ts').map(kubernetesRow),
+    ...sourceFiles('.e2e.ts').flatMap(kubernetesRows),
   ]),
   ...withInputs(
     [...NODE, 'tla'],
@@ -201,6 +200,17 @@ function inShares(count: number, { name, minutes, command }: Suite): Suite[] {
 function frameworkRow(name: Framework): Suite {
   const command = `npm run e2e:kafka -- frameworks --only ${name}`;
   return row(`kafka/frameworks/${name}`, 3, command, FRAMEWORK_NEEDS[name]);
+}
+
+/** Each release has its own row for its upgrade: all of them together take half an hour. */
+function kubernetesRows(file: string): Suite[] {
+  const suite = kubernetesRow(file);
+  if (suite.name !== 'k8s/upgrade') return [suite];
+  return VERSIONS.map((version) => ({
+    ...suite,
+    name: `${suite.name}/${version}`,
+    command: `export TEST_RELEASE=${version}; ${suite.command}`,
+  }));
 }
 
 function kubernetesRow(file: string): Suite {
