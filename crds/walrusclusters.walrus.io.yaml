@@ -997,6 +997,11 @@ spec:
                           message: must be a text without $
                       description: Moves partitions between nodes by their load, only by their count, or not at all (docs/balancing.md). Use
                         the same value on all nodes.
+                    redirectKafkaClients:
+                      type: boolean
+                      description: Sends Kafka clients to the new leader of a partition that has moved. If off, the former leader forwards
+                        until they refresh their metadata, which suits producers that never retry and proxies that do
+                        not know KIP-951. Use the same value on all nodes.
                     alwaysRotateLeaders:
                       type: boolean
                       description: Rotates segment leaders also in partitions that Kafka clients write most. By default, the advertised leader

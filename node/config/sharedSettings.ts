@@ -9,6 +9,7 @@ const WORDS = [
   'autoCreateTopics',
   'alwaysRotateLeaders',
   'balancing',
+  'redirectKafkaClients',
   ...OVERRIDABLE.filter((name) => name !== 'tlsClientCaFile'),
 ] as const;
 const AMOUNTS = [

@@ -38,6 +38,7 @@ export function limitsOf(settings: NodeSettings): ServerLimits {
     groupMinSessionMs: settings.groupMinSessionTimeout,
     autoCreateTopics: settings.autoCreateTopics,
     alwaysRotateLeaders: settings.alwaysRotateLeaders,
+    redirectKafkaClients: settings.redirectKafkaClients,
     minReplicationFactor: settings.minReplicationFactor,
     defaultPartitions: settings.defaultPartitions,
   };

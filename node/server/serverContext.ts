@@ -47,6 +47,8 @@ export interface ServerLimits {
   readonly minReplicationFactor?: number;
   /** Whether leadership also rotates where Kafka clients write most. Default: false. */
   readonly alwaysRotateLeaders?: boolean;
+  /** Whether Kafka clients are sent to a partition's new leader. Default: true. */
+  readonly redirectKafkaClients?: boolean;
 }
 
 export interface ServerOptions {

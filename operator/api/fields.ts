@@ -109,6 +109,7 @@ export const FIELDS: readonly string[] = [
   'spec.config.logFile',
   'spec.config.minReplicationFactor',
   'spec.config.balancing',
+  'spec.config.redirectKafkaClients',
   'spec.config.alwaysRotateLeaders',
   'spec.config.raftTickInterval',
   'spec.config.raftElectionTicks',

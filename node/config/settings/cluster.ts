@@ -34,6 +34,13 @@ export const CLUSTER = {
       'Moves partitions between nodes by their load, only by their count, or not at all ' +
       '(docs/balancing.md). Use the same value on all nodes.',
   }),
+  redirectKafkaClients: toggle({
+    default: true,
+    description:
+      'Sends Kafka clients to the new leader of a partition that has moved. If off, the former leader ' +
+      'forwards until they refresh their metadata, which suits producers that never retry and proxies ' +
+      'that do not know KIP-951. Use the same value on all nodes.',
+  }),
   alwaysRotateLeaders: toggle({
     default: false,
     description:

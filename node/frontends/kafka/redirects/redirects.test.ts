@@ -5,6 +5,7 @@ import { KAFKA_ERROR as K } from '../../../../protocol/kafka/errors.ts';
 import { KAFKA_APIS } from '../../../../protocol/kafka/messages/index.ts';
 import { stampProducer } from '../../../../protocol/producerStamp.ts';
 import { keyedBatch } from '../../../compaction/testing/keyedBatches.ts';
+import type { ServerLimits } from '../../../server/serverContext.ts';
 import { SimKafkaClient } from '../../../sim/simKafkaClient.ts';
 import { announceListeners } from '../../../start/ownListeners.ts';
 import { unsealedSegment } from '../../../state/queries.ts';
@@ -18,8 +19,9 @@ const END = 10;
 const MOVED = K.NOT_LEADER_OR_FOLLOWER;
 
 /** A partition whose leader `former` is replaced by `move`. */
-async function start(nodeCount = 3) {
+async function start(nodeCount = 3, limits: Partial<ServerLimits> = {}) {
   const world = new ConfiguredCluster(nodeCount, {
+    limits,
     config: { metadataVoters: 3, maxSegmentEntries: END },
   });
   for (const machine of world.cluster.machines) machine.location = { zone: 'a', host: '' };
@@ -221,3 +223,17 @@ test("a redirect has the address of the client's listener", async () => {
   for (const { nodeEndpoints } of [await client.send(0), await client.fetch()])
     expect(nodeEndpoints).toMatchObject([{ host: 'next.example', port: 9094 }]);
 });
+
+test.each([JAVA, 'kgo', 'librdkafka'])(
+  'with redirectKafkaClients off, the former leader serves %s, and names no other',
+  async (name) => {
+    const { world, move, connect } = await start(3, { redirectKafkaClients: false });
+    await move();
+    const client = await connect(name);
+    const served = { errorCode: 0, currentLeader: { leaderId: -1 }, nodeEndpoints: [] };
+    expect(await client.send(0)).toMatchObject(served);
+    await world.run(2000);
+    expect(await client.send(1)).toMatchObject(served);
+    expect(await client.fetch()).toMatchObject(served);
+  },
+);
