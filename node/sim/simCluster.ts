@@ -30,6 +30,7 @@ import { WalrusNode } from '../walrusNode.ts';
 import type { NodeParts } from '../start/nodeParts.ts';
 import { neverRaise, stateMachineOf, withoutNewRequests } from './earlierVersion.ts';
 import { Violation } from './history.ts';
+import { bindDisk } from './processDisk.ts';
 import { Scheduler } from './scheduler.ts';
 import { SimDisk } from './simDisk.ts';
 import { SimNetwork } from './simNetwork.ts';
@@ -241,7 +242,7 @@ export class SimCluster {
     const world = {
       clock,
       random,
-      disk: machine.disk,
+      disk: bindDisk(machine.disk, process),
       logger,
       transport: isEarlier ? withoutNewRequests(attached) : attached,
       metrics: NO_METRICS,
