@@ -36,6 +36,24 @@ test('forwarding is a fixed load of its node, except while clients follow a move
   expect(history.nodeLoads.get(nodeId(2))?.forwarding).toBeGreaterThan(0);
 });
 
+test('forwarding by the advertised leader moves with that role, and ends if it leads', () => {
+  const history = new LoadHistory();
+  fill(history, 'written', 1, 2);
+  const weight = history.weights.get('t/0')!;
+  const nodes = [1, 2, 3, 4].map((id) => candidate(id));
+  const getLoads = (leader: number, ids: number[]): number[] => {
+    const layout = { leader: nodeId(leader), members: ids.map(nodeId) };
+    const partition = { key: 't/0', topic: 't', weight, layout };
+    const sheet = new LoadSheet(nodes, [partition], history.fixedLoads);
+    return nodes.map(({ place }) => sheet.getLoad(place.nodeId));
+  };
+  const { leader, follower } = weight;
+  const advertised = expect.closeTo(history.nodeLoads.get(nodeId(1))!.total, 6);
+  expect(getLoads(2, [1, 2, 3])).toEqual([advertised, leader, follower, 0]);
+  expect(getLoads(2, [4, 2, 3])).toEqual([0, leader, follower, advertised]);
+  expect(getLoads(1, [1, 2, 3])).toEqual([leader, follower, follower, 0]);
+});
+
 test('readers move with the leader, unless they have used a follower in their zone', () => {
   const history = new LoadHistory();
   fill(history, 'read', 1);
@@ -43,7 +61,12 @@ test('readers move with the leader, unless they have used a follower in their zo
   for (const leader of [2, 1]) {
     fill(history, 'read', 1, leader);
     const readersByZone = new Map([['zone-1', cores]]);
-    expect(history.weights.get('t/0')).toEqual({ leader: 0, follower: 0, readersByZone });
+    expect(history.weights.get('t/0')).toEqual({
+      leader: 0,
+      follower: 0,
+      forwarding: 0,
+      readersByZone,
+    });
   }
   fill(history, 'read', 0);
   expect(history.hasTraffic('t/0')).toBe(false);

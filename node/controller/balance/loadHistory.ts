@@ -26,6 +26,7 @@ export interface NodeLoad extends Readonly<Record<Role, number>> {
 interface PartitionHistory {
   readonly leader: MovingMedian;
   readonly follower: MovingMedian;
+  readonly forwarding: MovingMedian;
   readonly readersByZone: Map<string, MovingMedian>;
   /** Until this sample, clients may still use the nodes that it was moved from. */
   followedAt: number;
@@ -61,7 +62,7 @@ export class LoadHistory {
     return this.#weights;
   }
 
-  /** What no move takes from a node: lasting forwarding, and partitions too small to be listed. */
+  /** What no move takes from a node: forwarding for clients that stay, and unlisted partitions. */
   get fixedLoads(): Map<NodeId, number> {
     return new Map([...this.#nodes].map(([id, { fixed }]) => [id, fixed.value]));
   }
@@ -132,12 +133,21 @@ export class LoadHistory {
     history.leader.add(leading);
     history.follower.add(following);
     if (reading > 0) findReaders(history, zone, isLeader).add(reading);
-    if (this.#sampleCount >= history.followedAt) this.#nodes.get(nodeId)?.fixed.add(forwarding);
+    this.#findForwarding(history, layout, nodeId)?.add(forwarding);
     this.#charge(layout.leader, 'leader', leading);
     for (const id of layout.members)
       if (id !== layout.leader) this.#charge(id, 'follower', following);
     this.#charge(isMember ? nodeId : layout.leader, 'reader', reading);
     this.#charge(nodeId, 'forwarding', forwarding);
+  }
+
+  /**
+   * Clients of the advertised leader follow it to any node. As a fixed load, their forwarding would
+   * make every other node look like a better place for the partition.
+   */
+  #findForwarding(history: PartitionHistory, layout: Layout, id: NodeId): MovingMedian | undefined {
+    if (id === layout.members[0]) return history.forwarding;
+    return this.#sampleCount >= history.followedAt ? this.#nodes.get(id)?.fixed : undefined;
   }
 
   /** Assumes that the node leads these partitions, and follows its share of such ones. */
@@ -162,6 +172,7 @@ export class LoadHistory {
     const history = this.#partitions.get(key) ?? {
       leader: new MovingMedian(),
       follower: new MovingMedian(),
+      forwarding: new MovingMedian(),
       readersByZone: new Map<string, MovingMedian>(),
       followedAt: 0,
     };
@@ -174,9 +185,10 @@ export class LoadHistory {
     this.#weights = new Map();
     this.#nodeLoads = new Map([...this.#nodes].map(([id, node]) => [id, averageSamples(node)]));
     for (const { fixed } of this.#nodes.values()) fixed.endSample();
-    for (const [key, { leader, follower, readersByZone: zones }] of this.#partitions) {
+    for (const [key, { leader, follower, forwarding, readersByZone: zones }] of this.#partitions) {
       leader.endSample();
       follower.endSample();
+      forwarding.endSample();
       const readersByZone = new Map<string, number>();
       for (const [zone, readers] of zones) {
         readers.endSample();
@@ -184,7 +196,12 @@ export class LoadHistory {
         else if (readers.isEmpty) zones.delete(zone);
       }
       if (leader.value > 0 || readersByZone.size > 0)
-        this.#weights.set(key, { leader: leader.value, follower: follower.value, readersByZone });
+        this.#weights.set(key, {
+          leader: leader.value,
+          follower: follower.value,
+          forwarding: forwarding.value,
+          readersByZone,
+        });
       else if (leader.isEmpty && zones.size === 0) this.#partitions.delete(key);
     }
   }

@@ -11,13 +11,15 @@ export interface Weight {
   /** Includes the readers that follow the leader. */
   readonly leader: number;
   readonly follower: number;
+  /** Writers that follow the advertised leader. It forwards for them unless it leads. */
+  readonly forwarding?: number;
   /** Readers that stay in a zone. They use its first member. */
   readonly readersByZone?: ReadonlyMap<string, number>;
 }
 
 export interface Layout {
   readonly leader: NodeId;
-  /** In the order of the ensemble. */
+  /** In the order of the ensemble, so the advertised leader is first. */
   readonly members: readonly NodeId[];
 }
 
@@ -64,9 +66,10 @@ export class LoadSheet {
 
   /** The part of a node's load that a partition causes, or would cause. */
   getShare(partition: WeightedPartition, id: NodeId, layout = this.getLayout(partition)): number {
-    const { leader, follower, readersByZone = [] } = partition.weight;
+    const { leader, follower, forwarding = 0, readersByZone = [] } = partition.weight;
     if (!layout.members.includes(id)) return 0;
     let share = id === layout.leader ? leader : follower;
+    if (id !== layout.leader && id === layout.members[0]) share += forwarding;
     for (const [zone, load] of readersByZone) {
       const serving = layout.members.find((each) => this.nodes.get(each)?.zone === zone);
       if ((serving ?? layout.leader) === id) share += load;

@@ -33,6 +33,13 @@ test('moves the neighbours of a dominant partition, and never the partition itse
   expect(model.policy.getState(model.nowMs)).toBe('Balanced');
 });
 
+test('does not pass around a hot partition whose advertised leader forwards its writes', () => {
+  const model = new ModelCluster(6, 18);
+  model.rotate(0);
+  model.run(30 * MINUTE_MS, [3000]);
+  expect(model.moves).toEqual([]);
+});
+
 test('ignores repeated spikes of any height', () => {
   const model = new ModelCluster(6, 18);
   for (let round = 0; round < 10; round += 1) {

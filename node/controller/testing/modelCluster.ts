@@ -63,17 +63,25 @@ export class ModelCluster {
     return (Math.max(...loads) * loads.length) / loads.reduce((a, b) => a + b);
   }
 
+  /** Rolls a partition over to its second member, while its clients stay with the first. */
+  rotate(at: number): void {
+    const { leader, members: order } = this.#getLayout(`t/${at}`);
+    const wanted = { leader: assertDefined(order[1], 'It has followers'), members: order };
+    this.#place(at, { leader, order, isAvoided: true, wanted });
+  }
+
+  /** Clients write to the advertised leader, as Kafka's do. */
   #report(rates: readonly number[]): NodeReport[] {
     const written = rates.map((rate, partition) => {
       return { topic: 't', partition, written: countWork(rate), read: NO_WORK };
     });
-    const byLeader = Map.groupBy(written, ({ partition }) => this.layouts[partition]?.leader);
+    const byNode = Map.groupBy(written, ({ partition }) => this.layouts[partition]?.members[0]);
     return this.nodes.map(({ place: { nodeId }, zone }) => ({
       nodeId,
       zone,
       durationMs: 1000,
       busyPercent: undefined,
-      partitions: byLeader.get(nodeId) ?? [],
+      partitions: byNode.get(nodeId) ?? [],
       others: { written: NO_WORK, read: NO_WORK },
     }));
   }
