@@ -14,15 +14,20 @@ import {
   untilApplied,
   whenState,
 } from './stage.ts';
+import { SIM_TIMING } from './simCluster.ts';
 import type { Machine, SimCluster } from './simCluster.ts';
 import { CRASH_ONLY } from './simDisk.ts';
 import type { NetworkFaults } from './simNetwork.ts';
-import type { Stage } from './stage.ts';
+import type { Cast, Stage } from './stage.ts';
 
 /** Messages between nodes are slow, also those of elections, but few enough that a leader stays. */
 const LATE_PROBABILITY = 0.2;
 /** How late metadata may arrive: not so late that the metadata leader is taken for dead. */
 const LATE_METADATA_MS = 350;
+/** How often a scenario chooses the text clients' nodes. Otherwise they may use any. */
+const ROUTED_PROBABILITY = 0.75;
+/** A node measures its free space for each heartbeat, and creates replicas by the last figure. */
+const SPACE_MEASURED_MS = 1.5 * SIM_TIMING.heartbeatIntervalMs;
 /** Less than a new segment needs. */
 const FULL_DISK_BYTES = 1024;
 /**
@@ -112,16 +117,39 @@ export function staleLeader(stage: Stage): number | null {
   const { cluster, random } = stage;
   const cast = drawSegment(stage, ({ segment }) => segment.topic === TEXT_TOPIC);
   if (cast === null) return null;
+  splitTextClients(stage, cast);
   if (cast.leader === metadataLeader(cluster)) handOverAndIsolate(stage, cast.leader);
   else cluster.network.isolate(cast.leader.address);
   whenState(stage, cast, ['SEALED', 'DELETED'], () => {
     stage.later(between(random, 0, 300), () => {
       cluster.network.heal();
       const late = { slowKind: MESSAGE_KIND.RAFT, slowProbability: 1, slowMs: LATE_METADATA_MS };
-      cluster.network.faults = { ...cluster.network.faults, ...late };
+      if (chance(random, 0.7)) reconnectHeartbeatsFirst(stage, cast.leader);
+      else cluster.network.faults = { ...cluster.network.faults, ...late };
     });
   });
   return between(random, 2500, 4000);
+}
+
+/**
+ * For a while, the Raft and replication messages from a machine are lost. It learns who leads the
+ * metadata, but cannot ask for the entries that it lacks, and no fenced member rejects it.
+ */
+function reconnectHeartbeatsFirst(stage: Stage, { address }: Machine): void {
+  const { network, machines } = stage.cluster;
+  const { RPC_REQUEST, RPC_RESPONSE, PROBE } = MESSAGE_KIND;
+  for (const to of machines) network.cut(address, to.address, [RPC_REQUEST, RPC_RESPONSE, PROBE]);
+  // A heartbeat that was lost before holds the next one back for as long as a lease lasts.
+  stage.later(SIM_TIMING.leaseMs + between(stage.random, 0, 800), () => network.heal());
+}
+
+/**
+ * Usually sends GETs to a segment's leader and PUTs to another member. A replaced leader's EMPTY is
+ * wrong only once its successor has acknowledged a record that no GET has returned.
+ */
+function splitTextClients(stage: Stage, { leader, others: [other] }: Cast): void {
+  if (other !== undefined && chance(stage.random, ROUTED_PROBABILITY))
+    stage.routeTextClients({ get: leader, put: other });
 }
 
 /**
@@ -150,8 +178,8 @@ export function unfitLeader(stage: Stage): number | null {
         drawn.leader !== metadata,
     );
     if (next === null) return false;
-    const { disk } = next.leader;
-    disk.faults = { ...CRASH_ONLY, capacityBytes: disk.usedBytes() + FULL_DISK_BYTES };
+    splitTextClients(stage, next);
+    fillDiskBeforeOpening(stage, next.leader);
     // Only once its recovery begins: without Raft messages it soon loses its lease.
     untilApplied(stage, metadata, () => {
       if (metadataOf(cluster)?.segments.get(next.segment.segmentId)?.state === 'OPEN') return false;
@@ -161,7 +189,21 @@ export function unfitLeader(stage: Stage): number | null {
     return true;
   });
   leader.parts?.segments.closeAll();
-  return OPEN_MS_MAX + 2000;
+  return SPACE_MEASURED_MS + OPEN_MS_MAX + 2000;
+}
+
+/**
+ * Fills a new leader's disk, and holds its segment back until it has noticed. Otherwise it would
+ * open the segment and then close it itself, without a recovery.
+ */
+function fillDiskBeforeOpening(stage: Stage, leader: Machine): void {
+  const { cluster } = stage;
+  const { disk } = leader;
+  disk.faults = { ...CRASH_ONLY, capacityBytes: disk.usedBytes() + FULL_DISK_BYTES };
+  cutMetadata(cluster, leader);
+  stage.later(SPACE_MEASURED_MS, () => {
+    for (const from of cluster.machines) cluster.network.heal(from.address, leader.address);
+  });
 }
 
 /** A machine gets no metadata changes, but its heartbeats and replication continue. */

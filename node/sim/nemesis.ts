@@ -16,7 +16,7 @@ import type { ScenarioKind } from './scenarios.ts';
 import type { Machine, SimCluster } from './simCluster.ts';
 import { CRASH_ONLY } from './simDisk.ts';
 import type { SimDisk, SimDiskFaults, SimDiskState } from './simDisk.ts';
-import type { Stage } from './stage.ts';
+import type { Stage, TextRoute } from './stage.ts';
 
 /** Ends a fault. */
 type Undo = () => void;
@@ -52,6 +52,8 @@ export class Nemesis {
   #rotten: Machine | null = null;
   /** Whether that disk has lost no more than some batches, which may have been repaired since. */
   #hasOnlyRotCopies = false;
+  /** Set by the present scenario; null: the text clients choose their machines. */
+  textRoute: TextRoute | null = null;
   /** How often each kind of fault was caused. */
   readonly counts: Partial<Record<FaultKind | ScenarioKind, number>> = {};
 
@@ -107,6 +109,7 @@ export class Nemesis {
     this.#cluster.network.heal();
     this.#cluster.network.faults = this.#plan.network;
     this.#history.onAcknowledged = () => undefined;
+    this.textRoute = null;
     for (const machine of this.#cluster.machines) {
       machine.disk.faults = CRASH_ONLY;
       if (this.#undo.has(machine)) continue;
@@ -159,6 +162,7 @@ export class Nemesis {
         this.#history.onAcknowledged = () => later(0, once);
         later(withinMs, once);
       },
+      routeTextClients: (route) => (this.textRoute = route),
       tryLoseDisk: (machine, afterMs) => this.#tryLoseDisk(machine, afterMs),
       tryRot: (machine) => this.#tryRot(machine),
       tryRuinDisk: (machine, afterMs, ruin) => this.#tryRuinDisk(machine, afterMs, ruin),

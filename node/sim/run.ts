@@ -380,6 +380,7 @@ class SimRun {
       random: this.#random.fork(),
       history: this.#text,
       putCount,
+      route: () => this.#nemesis.textRoute,
     });
   }
 

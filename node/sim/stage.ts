@@ -8,6 +8,9 @@ import type { SimDisk } from './simDisk.ts';
 
 const STATE_POLL_MS = 3;
 
+/** The machines to which the text clients send their commands. */
+export type TextRoute = Readonly<Record<'put' | 'get', Machine>>;
+
 /** What a scenario can use. */
 export interface Stage {
   readonly cluster: SimCluster;
@@ -18,6 +21,8 @@ export interface Stage {
   later(delayMs: number, callback: () => void): void;
   /** Runs at the next acknowledgement, or after some time. */
   atAcknowledgement(withinMs: number, callback: () => void): void;
+  /** The text clients use these machines from their next command until the scenario ends. */
+  routeTextClients(route: TextRoute): void;
   /**
    * Empties a disk and replaces it after some time. Returns false if the run has already lost one.
    */

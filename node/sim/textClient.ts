@@ -1,7 +1,8 @@
 /**
  * Simulated clients of the text protocol on a topic of their own. One sends numbered payloads with
  * PUT, one after the other. One reads from the topic's shared cursor with GET. Both use changing
- * nodes. A PUT without a reply is not repeated: it may or may not be stored, once.
+ * nodes, unless a scenario routes them. A PUT without a reply is not repeated: it may or may not be
+ * stored, once.
  */
 import { between, pick } from '../../base/system/random.ts';
 import type { Random } from '../../base/system/random.ts';
@@ -9,7 +10,8 @@ import { checkEmpty } from './checkers/sharedCursor.ts';
 import { Violation } from './history.ts';
 import type { TextHistory } from './history.ts';
 import type { SimClients, SimTextClient } from './simClients.ts';
-import type { SimCluster } from './simCluster.ts';
+import type { Machine, SimCluster } from './simCluster.ts';
+import type { TextRoute } from './stage.ts';
 
 /** How long a client waits for a reply before it changes its connection. */
 const ANSWER_MS_MAX = 8000;
@@ -20,11 +22,18 @@ export interface TextOptions {
   readonly random: Random;
   readonly history: TextHistory;
   readonly putCount: number;
+  /** The machines to use now; null: any. */
+  readonly route: () => TextRoute | null;
+}
+
+interface Connection {
+  readonly machine: Machine;
+  readonly client: SimTextClient;
 }
 
 export class SimTextUser {
   readonly #options: TextOptions;
-  readonly #connections: Record<'put' | 'get', SimTextClient | null> = { put: null, get: null };
+  readonly #connections: Record<'put' | 'get', Connection | null> = { put: null, get: null };
   #nextPut = 0;
   #isStopped = false;
 
@@ -50,11 +59,14 @@ export class SimTextUser {
   #connection(kind: 'put' | 'get'): SimTextClient {
     const { cluster, clients, random } = this.#options;
     const current = this.#connections[kind];
-    const isChanging = between(random, 0, 30) === 0;
-    if (current !== null && !current.isClosed && !isChanging) return current;
-    current?.stream.end(); // it has read everything
-    const client = clients.text(pick(random, cluster.machines));
-    this.#connections[kind] = client;
+    const routed = this.#options.route()?.[kind];
+    const isChanging =
+      routed === undefined ? between(random, 0, 30) === 0 : routed !== current?.machine;
+    if (current !== null && !current.client.isClosed && !isChanging) return current.client;
+    current?.client.stream.end(); // it has read everything
+    const machine = routed ?? pick(random, cluster.machines);
+    const client = clients.text(machine);
+    this.#connections[kind] = { machine, client };
     return client;
   }
 
@@ -87,10 +99,12 @@ export class SimTextUser {
   }
 
   #get(): void {
-    const { cluster, random } = this.#options;
+    const { cluster, random, route } = this.#options;
     if (this.#isStopped) return;
-    this.#getOnce(() => {
-      cluster.scheduler.schedule(between(random, 1, 60), () => this.#get());
+    this.#getOnce((isEmpty) => {
+      // At the pace of the PUTs, it would not work off a backlog, and never get an EMPTY to check.
+      const isCatchingUp = !isEmpty && route() !== null;
+      cluster.scheduler.schedule(isCatchingUp ? 1 : between(random, 1, 60), () => this.#get());
     });
   }
 

@@ -100,7 +100,7 @@ export const READING_BUGS: readonly PlantedBug[] = [
     what: 'a node with stale metadata takes the end of a closed segment for the end of the partition',
     foundBy: ['HighWatermark'],
     seeds: 30,
-    knownSeed: 4,
+    knownSeed: 8,
     changes: [
       {
         file: 'node/log/read/highWatermarks.ts',
@@ -115,8 +115,7 @@ export const READING_BUGS: readonly PlantedBug[] = [
     what: 'a leader that was replaced while cut off, and does not know it yet, reports that there are no more records',
     focus: 'staleLeader',
     foundBy: ['SharedCursor'],
-    seeds: 150,
-    knownSeed: 22,
+    seeds: 20,
     changes: [
       {
         file: 'node/segments/heartbeat.ts',
@@ -147,8 +146,7 @@ export const READING_BUGS: readonly PlantedBug[] = [
     what: 'a live leader with a valid lease is replaced before it knows',
     focus: 'unfitLeader',
     foundBy: ['SharedCursor'],
-    seeds: 80,
-    knownSeed: 16,
+    seeds: 20,
     changes: [
       {
         file: RECOVERY,

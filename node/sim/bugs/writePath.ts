@@ -259,7 +259,7 @@ export const WRITE_PATH_BUGS: readonly PlantedBug[] = [
     what: 'a new leader knows only the last batch of each producer',
     foundBy: ['Progress', 'ProducerOrder'],
     seeds: 40,
-    knownSeed: 12,
+    knownSeed: 8,
     changes: [
       {
         file: 'node/replication/producerEntry.ts',
