@@ -1,6 +1,5 @@
 /** Finds the hosts whose drain may be waiting for the budget, and what they take along. */
 import { LAGGARD_ANNOTATION, drainNoteOf } from '../api/drainNotes.ts';
-import { isKubeError } from '../kube/api.ts';
 import type { KubeApi } from '../kube/api.ts';
 import { collectionPath, kindOf } from '../kube/paths.ts';
 import { budgetOf, hasStuckNewcomer, isInForce } from '../plan/replication/budget.ts';
@@ -10,13 +9,10 @@ import { readHost } from './hostAddresses.ts';
 import { takesPods, whyUnfit } from './hostFit.ts';
 import type { Host } from './hostFit.ts';
 import { type Volume, localityOf } from './locality.ts';
+import { OptionalReads } from './optionalReads.ts';
 import type { CordonView, Observed, VolumeLocality } from './types.ts';
 import { readVolume } from './volumes.ts';
 
-/**
- * An operator of one namespace may not read hosts, and its denied requests would raise an alert.
- */
-const FORBIDDEN_PAUSE_MS = 600_000;
 /** How many hosts are searched for a free one. It exceeds the limit of `spec.replicas`. */
 const SEARCHED_HOSTS_MAX = 200;
 /** The entries of deleted claims are not removed one by one. */
@@ -26,7 +22,7 @@ export class Cordons {
   readonly #api: Pick<KubeApi, 'request'>;
   /** By the UID of a bound claim. */
   readonly #volumes = new Map<string, Volume | null>();
-  #forbiddenUntilMs = 0;
+  readonly #reads = new OptionalReads();
 
   constructor(api: Pick<KubeApi, 'request'>) {
     this.#api = api;
@@ -35,7 +31,7 @@ export class Cordons {
   /** Makes no request for a cluster that can spare any host. @throws {KubeError} */
   async of(observed: Observed): Promise<CordonView | undefined> {
     if (!mayBlockDrains(observed)) return undefined;
-    return await this.#ifAllowed(observed, async () => ({
+    return await this.#reads.attempt(observed.nowMs, async () => ({
       hosts: await this.#cordoned(observed),
       hasFreeHost: await this.#hasFreeHost(observed),
     }));
@@ -49,23 +45,12 @@ export class Cordons {
     for (const { ordinal, uid, volumeName } of observed.claims) {
       if (volumeName === null) continue;
       if (!this.#volumes.has(uid))
-        await this.#ifAllowed(observed, async () =>
+        await this.#reads.attempt(observed.nowMs, async () =>
           this.#volumes.set(uid, await readVolume(this.#api, volumeName)),
         );
       found.set(ordinal, localityOf(this.#volumes.get(uid) ?? null, locality));
     }
     return found;
-  }
-
-  async #ifAllowed<T>(observed: Observed, read: () => Promise<T>): Promise<T | undefined> {
-    if (observed.nowMs < this.#forbiddenUntilMs) return undefined;
-    try {
-      return await read();
-    } catch (error) {
-      if (!isKubeError(error, 403)) throw error;
-      this.#forbiddenUntilMs = observed.nowMs + FORBIDDEN_PAUSE_MS;
-      return undefined;
-    }
   }
 
   async #cordoned({ pods, cluster }: Observed): Promise<readonly string[]> {

@@ -22,6 +22,7 @@ import { Cordons } from './cordons.ts';
 import { drainingHosts } from './drainingHosts.ts';
 import { hostAddresses } from './hostAddresses.ts';
 import type { ClusterAccess } from './clusterAccess.ts';
+import { OptionalReads } from './optionalReads.ts';
 import { retainedVolumes } from './retainedVolumes.ts';
 import { readSecrets } from './security.ts';
 import { checkStoreSecrets } from './storeSecrets.ts';
@@ -73,6 +74,7 @@ export class Observer {
   readonly #options: ObserverOptions;
   readonly #warnings: Warnings;
   readonly #cordons: Cordons;
+  readonly #volumeLists = new OptionalReads();
 
   constructor(options: ObserverOptions) {
     this.#options = options;
@@ -127,7 +129,7 @@ export class Observer {
       drainingHosts: await drainingHosts(this.#options.api, observed),
       cordons: await this.#cordons.of(observed),
       localities: await this.#cordons.localities(observed),
-      retainedVolumes: await retainedVolumes(this.#options.api, observed),
+      retainedVolumes: await retainedVolumes(this.#options.api, observed, this.#volumeLists),
     };
   }
 

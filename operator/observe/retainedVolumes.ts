@@ -5,12 +5,12 @@ import {
   REUSE_ANNOTATION,
   reuseOf,
 } from '../api/retainedVolume.ts';
-import { CLUSTER_ID_ANNOTATION } from '../api/walrusCluster.ts';
-import { isKubeError } from '../kube/api.ts';
+import { BOOTSTRAP_DISK_ANNOTATION, CLUSTER_ID_ANNOTATION } from '../api/walrusCluster.ts';
 import type { KubeApi } from '../kube/api.ts';
 import { collectionPath, kindOf } from '../kube/paths.ts';
 import { awaitsVolume } from '../plan/volumes/retainedVolumes.ts';
 import { takesPods } from './hostFit.ts';
+import type { OptionalReads } from './optionalReads.ts';
 import type { Observed, RetainedVolume } from './types.ts';
 import { hostOfVolume } from './volumes.ts';
 import type { Volume } from './locality.ts';
@@ -30,15 +30,19 @@ interface Marked extends Volume {
   readonly status?: { readonly phase?: string };
 }
 
-/** Returns none unless a pod waits for a volume. @throws {KubeError} */
+/** Makes no request unless a pod of a started cluster waits for a volume. @throws {KubeError} */
 export async function retainedVolumes(
   api: Requests,
   observed: Observed,
+  reads: OptionalReads,
 ): Promise<readonly RetainedVolume[]> {
   const waiting = observed.claims.find((claim) => awaitsVolume(observed, claim));
-  if (waiting === undefined) return [];
+  const hasStarted =
+    observed.cluster.metadata.annotations?.[BOOTSTRAP_DISK_ANNOTATION] !== undefined;
+  if (waiting === undefined || !hasStarted) return [];
+  const marked = (await reads.attempt(observed.nowMs, () => markedVolumes(api, observed))) ?? [];
   const found: RetainedVolume[] = [];
-  for (const volume of (await markedVolumes(api, observed)).filter(isReleased)) {
+  for (const volume of marked.filter(isReleased)) {
     if ((volume.spec.storageClassName ?? null) !== waiting.volume.storageClass) continue;
     const host = await freeHostOf(api, observed, volume);
     if (host === null) continue;
@@ -76,11 +80,6 @@ async function freeHostOf(
 async function markedVolumes(api: Requests, { cluster }: Observed): Promise<readonly Marked[]> {
   const id = cluster.metadata.annotations?.[CLUSTER_ID_ANNOTATION] ?? '';
   const path = collectionPath(kindOf('PersistentVolume'), null);
-  try {
-    const query = { labelSelector: `${RETAINED_LABEL}=${id}` };
-    return (await api.request({ method: 'GET', path, query }))['items'] as readonly Marked[];
-  } catch (error) {
-    if (isKubeError(error, 403)) return [];
-    throw error;
-  }
+  const query = { labelSelector: `${RETAINED_LABEL}=${id}` };
+  return (await api.request({ method: 'GET', path, query }))['items'] as readonly Marked[];
 }

@@ -1,6 +1,8 @@
 /** Many clusters under one operator: each is brought up, and none costs anything once it is. */
 import { describe, expect, test } from '@jest/globals';
 import { effort } from '../../base/testing/effort.ts';
+import { KubeError } from '../kube/api.ts';
+import { FORBIDDEN_PAUSE_MS } from '../observe/optionalReads.ts';
 import { World } from './world.ts';
 
 const NAMES = Array.from({ length: effort(5, 20) }, (_, index) => `sea-of-${index}`);
@@ -49,4 +51,39 @@ describe('two operators with many clusters', () => {
     },
     SCENARIO_MS_MAX,
   );
+});
+
+describe('pods that find no host', () => {
+  function countVolumeLists(world: World): number {
+    return world.server.asked.filter(
+      ({ verb, resource }) => verb === 'list' && resource === 'persistentvolumes',
+    ).length;
+  }
+
+  test('cause no search for retained volumes before their cluster has started', async () => {
+    const world = new World();
+    for (const ordinal of [1, 2, 3]) world.kubernetes.hostless.add(`sea-${ordinal}`);
+    world.startOperator('a');
+    world.apply('sea', { replicas: 3 });
+    await world.run(IDLE_MS);
+    expect(world.server.all('Pod')).toHaveLength(3);
+    expect(countVolumeLists(world)).toBe(0);
+  });
+
+  test('cause a denied search to be repeated only after a pause', async () => {
+    const world = new World();
+    world.startOperator('a');
+    world.apply('sea', { replicas: 3 });
+    await world.settle('sea', SETTLE_MS);
+    let deniedCount = 0;
+    world.server.onRequest = ({ verb, resource }) => {
+      if (verb !== 'list' || resource !== 'persistentvolumes') return;
+      deniedCount += 1;
+      throw new KubeError(403, 'Forbidden', '');
+    };
+    world.kubernetes.hostless.add('sea-4');
+    world.apply('sea', { replicas: 4 });
+    await world.run(1.5 * FORBIDDEN_PAUSE_MS);
+    expect(deniedCount).toBe(2);
+  });
 });
