@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { createHash } from 'node:crypto';
 import { GROWING, GrowingDisks } from '../kube/growingDisks.ts';
+import { whileProducingThrough } from './fragileProducer.ts';
 import { KillableOperator } from './killableOperator.ts';
 import { TestedCluster, WHOLE, changed } from './testedCluster.ts';
 
@@ -67,10 +68,13 @@ describe('a WalrusCluster under load, whose operator is killed after each of its
       const scale = (count: number) => sea.kubectl(['scale', 'wc/sea', `--replicas=${count}`]);
       let killedAfter: readonly string[] = [];
       const shrink = async (): Promise<void> => {
-        await scale(3);
-        await halfWay();
-        await scale(5);
-        await settled(5);
+        // On a fast disk, node 5 could otherwise leave while the operator restarts.
+        await whileProducingThrough(sea, 5, async () => {
+          await scale(3);
+          await halfWay();
+          await scale(5);
+          await settled(5);
+        });
         expect([await sea.uids(), await sea.disks()]).toEqual(before);
         await scale(3);
         await settled(3);
