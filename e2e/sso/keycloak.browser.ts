@@ -38,7 +38,7 @@ function manual(): string {
     .replaceAll('https://tools.example.com', tools())
     .replaceAll('tools.example.com', 'tools.localhost')
     .replaceAll('/etc/tls', directory)
-    .replace('10.0.0.9', '127.0.0.2')
+    .replaceAll('10.0.0.9', '127.0.0.2')
     .replace('listen 443', `listen 127.0.0.1:${proxyPort}`)
     .replace(/10\.0\.0\.(\d):9191/g, (_, id) => site.cluster.nodes[Number(id) - 1]!.httpAddress);
 }
