@@ -80,8 +80,7 @@ export class LeaderMoves {
 
   /** Returns the advertised leader if it is another node, is healthy, and is known to all. */
   #findOtherLeader(name: PartitionName): Move | null {
-    const { clock, parts, limits } = this.#context;
-    if (limits.redirectKafkaClients === false) return null;
+    const { clock, parts } = this.#context;
     const { self, session, metadata } = parts;
     const tenure = this.#history.tenureOf(name);
     const leaderId = tenure?.leader ?? self.nodeId;

@@ -8,7 +8,7 @@ import type { FragileProducers } from '../log/append/fragileProducers.ts';
 import type { LeaderMoves } from '../log/leaderMoves.ts';
 import type { IdlePartitions } from '../log/read/idlePartitions.ts';
 import type { PartitionName } from '../log/router.ts';
-import { defaultReplication } from '../state/queries.ts';
+import { addressForClients, defaultReplication } from '../state/queries.ts';
 import type { Metadata } from '../state/types.ts';
 import type { Backend } from './backend.ts';
 import { hasStopped } from './replicaSets.ts';
@@ -53,6 +53,13 @@ export class NodeInfo {
   /** Empty if none is configured. */
   get zone(): string {
     return this.metadata.nodes.get(this.nodeId)?.zone ?? '';
+  }
+
+  /** The address that this node advertises on a listener; undefined before it has joined. */
+  addressFor(listener: string | null): string | undefined {
+    const { metadata } = this.#backend.router;
+    const node = metadata.nodes.get(this.nodeId);
+    return node && addressForClients(metadata, node, listener);
   }
 
   get defaultReplicationFactor(): number {

@@ -4,7 +4,7 @@ import { KAFKA_ERROR } from '../../../../protocol/kafka/errors.ts';
 import type { Tenure } from '../../../log/append/leaderHistory.ts';
 import type { Move } from '../../../log/leaderMoves.ts';
 import type { FetchResponse, PartitionResponse, SessionPartition } from '../fetchSession.ts';
-import { type RedirectCall, identifyLibrary } from './clientLibrary.ts';
+import { type RedirectCall, mayRedirect } from './clientLibrary.ts';
 
 /** A replica can come and go under one leader, so a consumer in this zone is told again. */
 export const ZONE_REDIRECT_INTERVAL_MS = 60_000;
@@ -24,7 +24,7 @@ export class FetchRedirects {
     rackId: string,
     call: RedirectCall,
   ): Pick<FetchResponse, 'nodeEndpoints'> | null {
-    if (identifyLibrary(call) === null) return null;
+    if (!mayRedirect(call)) return null;
     const { node, context } = call.services;
     const isInZone = rackId !== '' && rackId === node.zone;
     const moves: Move[] = [];

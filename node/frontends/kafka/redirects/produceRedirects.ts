@@ -16,7 +16,7 @@ import type { Tenure } from '../../../log/append/leaderHistory.ts';
 import type { Move } from '../../../log/leaderMoves.ts';
 import type { PartitionName } from '../../../log/router.ts';
 import { sequenceAfter } from '../../../replication/producerEntry.ts';
-import { type RedirectCall, identifyLibrary } from './clientLibrary.ts';
+import { type RedirectCall, identifyLibrary, mayRedirect } from './clientLibrary.ts';
 
 /** The first version of Produce whose response can name a leader (KIP-951). */
 const FIRST_WITH_LEADER = 10;
@@ -54,7 +54,7 @@ export class ProduceRedirects {
    */
   findRejection(name: PartitionName, batch: BatchSequence, call: RedirectCall): Move | null {
     const move = call.services.node.moves.find(name);
-    if (move === null || identifyLibrary(call) === null || readsAnnouncements(call)) return null;
+    if (move === null || !mayRedirect(call) || readsAnnouncements(call)) return null;
     const previous = this.#rejected.get(move.tenure);
     const isRejected = previous === undefined || (previous !== null && follows(batch, previous));
     this.#rejected.set(move.tenure, isRejected ? batch : null);
@@ -72,7 +72,7 @@ export class ProduceRedirects {
   ): Move | null {
     const { node, context } = call.services;
     const move = node.moves.find(name);
-    if (move === null || !readsAnnouncements(call)) return null;
+    if (move === null || !mayRedirect(call) || !readsAnnouncements(call)) return null;
     if (batch === null && !node.isCaughtUp(call.session)) return null;
     const nowMs = context.clock.monotonicMs();
     const atMs = this.#announceAtMs.get(move.tenure) ?? nowMs + DISAGREEMENT_MS_MAX;

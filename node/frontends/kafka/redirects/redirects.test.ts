@@ -237,3 +237,28 @@ test.each([JAVA, 'kgo', 'librdkafka'])(
     expect(await client.fetch()).toMatchObject(served);
   },
 );
+
+test.each([
+  ['127.0.0.1', 'former.example', 0],
+  ['::1', 'former.example', 0],
+  ['::ffff:127.0.0.1', 'former.example', 0],
+  ['127.0.0.6', 'former.example', MOVED],
+  ['127.0.0.1', '127.0.0.1', MOVED],
+  ['::1', 'localhost', MOVED],
+])('a client at %s of a node that advertises %s gets code %i', async (from, host, errorCode) => {
+  const { world, former, move, connect } = await start();
+  const { nodeId, clock, parts } = former;
+  const addresses = [{ listener: 'outside', address: `${host}:9094` }];
+  const context = { clock: clock!, logger: SILENT, metadata: parts!.metadata };
+  await world.wait(announceListeners({ nodeId, names: ['outside'], addresses }, context));
+  await move();
+  const { streams, servers } = world.clients;
+  streams.listen('former:9094', former.process!, (each) =>
+    servers.get(former)!.accept(Object.assign(each, { remoteAddress: `${from}:5000` }), 'outside'),
+  );
+  const client = await connect(JAVA, new SimKafkaClient(streams, 'former:9094'));
+  expect([await client.send(0), await client.fetch()]).toMatchObject([
+    { errorCode },
+    { errorCode },
+  ]);
+});
