@@ -3,13 +3,16 @@
  * topic is looked up again after a read barrier, so a client finds a topic that it has just created
  * through another node.
  */
-import { WalrusError } from '../../base/errors.ts';
+import { WalrusError, isWalrusError } from '../../base/errors.ts';
 import type { NodeId } from '../../base/units.ts';
 import { unknownTopicMessage } from '../../protocol/text.ts';
 import { isLeader, unsealedSegment, registeredAddress } from '../state/queries.ts';
 import type { IndexedMetadata } from '../state/mutableMetadata.ts';
 import type { PartitionRecord, SegmentRecord, TopicRecord } from '../state/types.ts';
 import type { NodeParts } from '../start/nodeParts.ts';
+
+/** How long a read waits for the latest metadata where it can also do without. */
+const CATCH_UP_MS = 500;
 
 /** A partition of a topic. */
 export interface PartitionName {
@@ -98,6 +101,13 @@ export class Router {
         return this.#runBarrier();
       });
     return this.#next;
+  }
+
+  /** Waits briefly for a barrier, and does not fail. */
+  async tryBarrier(): Promise<void> {
+    await this.#parts.metadata.barrier(CATCH_UP_MS).catch((error: unknown) => {
+      if (!isWalrusError(error)) throw error;
+    });
   }
 
   #runBarrier(): Promise<void> {

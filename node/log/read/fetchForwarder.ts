@@ -1,10 +1,11 @@
 /** Forwards the partitions that a fetch cannot read locally, with one request per node. */
 import { assertDefined } from '../../../base/assert.ts';
-import { WalrusError } from '../../../base/errors.ts';
+import { WalrusError, isWalrusError } from '../../../base/errors.ts';
 import { within } from '../../../base/scheduling/within.ts';
 import type { SegmentId } from '../../../base/units.ts';
 import type { FetchRequest, FetchResult } from '../../../protocol/client/fetch.ts';
-import { unsealedSegment } from '../../state/queries.ts';
+import { segmentContaining, unsealedSegment } from '../../state/queries.ts';
+import type { SegmentRecord } from '../../state/types.ts';
 import { fetchFrom, fetchInTurn } from './remoteFetch.ts';
 import type { Holder } from '../router.ts';
 import type { Reservation } from './responseBudget.ts';
@@ -22,6 +23,8 @@ interface Remote {
   readonly index: number;
   readonly wanted: PartitionFetch;
   readonly holders: readonly Holder[];
+  /** At the wanted offset, when the holders were chosen. */
+  readonly segment: SegmentRecord | undefined;
 }
 
 /** A fetch whose partitions are on several nodes. */
@@ -46,7 +49,10 @@ export class FetchForwarder {
     this.#local = local;
   }
 
-  /** Completes the local results with those of other nodes. @returns null if memory is short. */
+  /**
+   * Completes the local results with those of other nodes.
+   * @returns null to read again: memory is short, or a partition has moved on to other nodes.
+   */
   async forward(
     request: FetchSpec,
     reads: readonly PartitionRead[],
@@ -56,7 +62,7 @@ export class FetchForwarder {
     const results = reads.map((read, index): FetchResult => {
       if (!('holders' in read)) return read;
       const wanted = partitionAt(request, index);
-      remotes.push({ index, wanted, holders: read.holders });
+      remotes.push({ index, wanted, holders: read.holders, segment: this.#findSegment(wanted) });
       return this.#local.result(wanted, wanted.offset, NO_BATCHES);
     });
     const here = reads.filter((read): read is FetchResult => !('holders' in read));
@@ -71,9 +77,24 @@ export class FetchForwarder {
       await orWaitsEnd([this.#fetchRemote(remotes, limits, results)], reservation);
     } else if (maxWaitMs > 0 && request.minBytes > 1) await this.#awaitMinBytes(fetch);
     else await this.#awaitAny(fetch);
-    if (!memory.tryHold(bytesOf(results))) return null;
-    memory.settle(bytesOf(results));
-    return [...results];
+    const arrived = [...results];
+    const missed = remotes.filter(({ index }) => isWalrusError(arrived[index], 'REPLICA_UNKNOWN'));
+    if (missed.length > 0 && (await this.#hasAnyMoved(missed))) return null;
+    if (!memory.tryHold(bytesOf(arrived))) return null;
+    memory.settle(bytesOf(arrived));
+    return arrived;
+  }
+
+  /** The holders may have seen a rollover before this node. */
+  async #hasAnyMoved(remotes: readonly Remote[]): Promise<boolean> {
+    const hasMoved = ({ wanted, segment }: Remote): boolean =>
+      this.#findSegment(wanted) !== segment;
+    if (!remotes.some(hasMoved)) await this.#services.router.tryBarrier();
+    return remotes.some(hasMoved);
+  }
+
+  #findSegment(wanted: PartitionFetch): SegmentRecord | undefined {
+    return segmentContaining(this.#services.router.metadata, wanted, wanted.offset);
   }
 
   /** The first node that has something ends the long poll, but must not starve a slower one. */

@@ -13,6 +13,7 @@ import type {
   FetchedPartition,
 } from '../../../protocol/client/fetch.ts';
 import { batchSizeOf, recordsCountOf, someBatch } from '../../../protocol/recordBatch.ts';
+import { isMember, unsealedSegment } from '../../state/queries.ts';
 import { fetchCommitted } from './committedFetch.ts';
 import type { FetchStages } from './committedFetch.ts';
 import { leaderWaitMs } from './highWatermarks.ts';
@@ -246,6 +247,8 @@ export class Fetcher {
     }
     const startMs = context.clock.monotonicMs();
     if (!partitions.every((wanted) => router.knowsPartition(wanted))) await router.barrier();
+    else if (isPeer && partitions.some((each) => this.#mayHaveMissedRollover(each)))
+      await router.tryBarrier();
     const ends = isPeer
       ? partitions.map((wanted) => reader.watermarks.asLeader(wanted))
       : await reader.watermarks.confirm(
@@ -264,6 +267,14 @@ export class Fetcher {
       maxWaitMs: Math.max(0, request.maxWaitMs - (context.clock.monotonicMs() - startMs)),
       partitions: confirmed,
     };
+  }
+
+  /** A peer that asks for the open segment of other nodes may have seen it roll over to this one. */
+  #mayHaveMissedRollover({ topic, partition, offset }: PartitionFetch): boolean {
+    const { router, context } = this.#services;
+    const open = unsealedSegment(router.metadata, topic, partition);
+    if (open === undefined || offset < open.baseOffset) return false;
+    return !isMember(open, context.parts.self.diskId);
   }
 }
 
