@@ -269,7 +269,7 @@ export class Fetcher {
     };
   }
 
-  /** A peer that asks for the open segment of other nodes may have seen it roll over to this one. */
+  /** A peer that asks for the open segment of other nodes may have seen it move to this one. */
   #mayHaveMissedRollover({ topic, partition, offset }: PartitionFetch): boolean {
     const { router, context } = this.#services;
     const open = unsealedSegment(router.metadata, topic, partition);
