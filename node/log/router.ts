@@ -11,9 +11,6 @@ import type { IndexedMetadata } from '../state/mutableMetadata.ts';
 import type { PartitionRecord, SegmentRecord, TopicRecord } from '../state/types.ts';
 import type { NodeParts } from '../start/nodeParts.ts';
 
-/** How long a read waits for the latest metadata where it can also do without. */
-const CATCH_UP_MS = 500;
-
 /** A partition of a topic. */
 export interface PartitionName {
   readonly topic: string;
@@ -103,9 +100,9 @@ export class Router {
     return this.#next;
   }
 
-  /** Waits briefly for a barrier, and does not fail. */
-  async tryBarrier(): Promise<void> {
-    await this.#parts.metadata.barrier(CATCH_UP_MS).catch((error: unknown) => {
+  /** Waits for the latest metadata. Without a quorum, the caller continues with what it has. */
+  async catchUp(timeoutMs: number): Promise<void> {
+    await this.#parts.metadata.barrier(timeoutMs).catch((error: unknown) => {
       if (!isWalrusError(error)) throw error;
     });
   }

@@ -1,5 +1,4 @@
 /** What a front end may know without a principal: public facts, and hints for scheduling. */
-import { isWalrusError } from '../../base/errors.ts';
 import type { NodeId } from '../../base/units.ts';
 import type { ScramMath } from '../../protocol/scram.ts';
 import type { ProducerConnection } from '../log/append/handovers.ts';
@@ -118,8 +117,6 @@ export class NodeInfo {
 
   /** As `barrier`, but settles for local state when there is no quorum. */
   async catchUp(): Promise<void> {
-    await this.#backend.context.parts.metadata.barrier(CATCH_UP_MS).catch((error: unknown) => {
-      if (!isWalrusError(error)) throw error;
-    });
+    await this.#backend.router.catchUp(CATCH_UP_MS);
   }
 }

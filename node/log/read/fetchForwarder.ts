@@ -17,6 +17,8 @@ import { mayWait, orWaitsEnd, waitForProgress } from './longPoll.ts';
 
 /** How long a response is held back for records that another node is known to have. */
 const BACKLOG_WAIT_MS = 500;
+/** How long either side of a forwarded fetch waits for a rollover that the other may have seen. */
+export const ROLLOVER_CATCH_UP_MS = 500;
 
 /** A partition that must be fetched from another node. */
 interface Remote {
@@ -89,7 +91,7 @@ export class FetchForwarder {
   async #hasAnyMoved(remotes: readonly Remote[]): Promise<boolean> {
     const hasMoved = ({ wanted, segment }: Remote): boolean =>
       this.#findSegment(wanted) !== segment;
-    if (!remotes.some(hasMoved)) await this.#services.router.tryBarrier();
+    if (!remotes.some(hasMoved)) await this.#services.router.catchUp(ROLLOVER_CATCH_UP_MS);
     return remotes.some(hasMoved);
   }
 

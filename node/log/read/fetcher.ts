@@ -24,7 +24,7 @@ import { type Reservation, unlimitedReservation } from './responseBudget.ts';
 import { type ResponseMemory, unlimitedMemory } from './responseMemory.ts';
 import { awaitsDownload, bytesOf, isEnough, lacksEnd, partitionAt } from './fetchState.ts';
 import type { FetchServices, FetchSpec, PartitionFetch, WakeUp } from './fetchState.ts';
-import { FetchForwarder } from './fetchForwarder.ts';
+import { FetchForwarder, ROLLOVER_CATCH_UP_MS } from './fetchForwarder.ts';
 import { IdlePartitions } from './idlePartitions.ts';
 import { ZoneReads } from './zoneReads.ts';
 import { LocalFetcher } from './localFetcher.ts';
@@ -248,7 +248,7 @@ export class Fetcher {
     const startMs = context.clock.monotonicMs();
     if (!partitions.every((wanted) => router.knowsPartition(wanted))) await router.barrier();
     else if (isPeer && partitions.some((each) => this.#mayHaveMissedRollover(each)))
-      await router.tryBarrier();
+      await router.catchUp(ROLLOVER_CATCH_UP_MS);
     const ends = isPeer
       ? partitions.map((wanted) => reader.watermarks.asLeader(wanted))
       : await reader.watermarks.confirm(
