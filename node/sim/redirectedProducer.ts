@@ -93,7 +93,7 @@ export class RedirectedProducer {
     const machine = assertDefined(machineOf(cluster, nodeId), 'Only nodes are named');
     const connection = new SimKafkaClient(clients.streams, clientAddressOf(machine));
     this.#connections.set(nodeId, connection);
-    await connection.call(ApiVersions, 3, { clientSoftwareName: 'kgo' });
+    await connection.call(ApiVersions, 3, { clientSoftwareName: 'apache-kafka-java' });
     return connection;
   }
 }

@@ -38,17 +38,17 @@ const POLL_MS = 1000;
 interface Library {
   readonly name: string;
   readonly modes: readonly Mode[];
-  /** The producers that nodes can redirect. With any, the consumers must follow too. */
-  readonly redirected: readonly Mode[];
+  /** What nodes redirect: `in` stands for the producers, and `out` for the consumers. */
+  readonly redirected: readonly Flow['direction'][];
 }
 
 const SEQUENCED = ['idempotent', 'transactional'] as const;
 const ALL = ['default', ...SEQUENCED] as const;
 
 export const LIBRARIES: readonly Library[] = [
-  { name: 'java', modes: SEQUENCED, redirected: SEQUENCED },
-  { name: 'franz', modes: SEQUENCED, redirected: SEQUENCED },
-  { name: 'confluent', modes: ALL, redirected: ALL },
+  { name: 'java', modes: SEQUENCED, redirected: ['in', 'out'] },
+  { name: 'franz', modes: SEQUENCED, redirected: ['out'] },
+  { name: 'confluent', modes: ALL, redirected: ['in', 'out'] },
   { name: 'kafkajs', modes: ['default', 'transactional'], redirected: [] },
 ];
 
@@ -148,9 +148,9 @@ async function scaleOut(cluster: Cluster, libraries: readonly Library[]): Promis
   };
 }
 
-function listRedirectedFlows({ name, redirected }: Library): Flow[] {
-  return redirected.flatMap((mode) =>
-    (['in', 'out'] as const).map((direction) => ({ topic: `${name}-${mode}`, direction })),
+function listRedirectedFlows({ name, modes, redirected }: Library): Flow[] {
+  return modes.flatMap((mode) =>
+    redirected.map((direction) => ({ topic: `${name}-${mode}`, direction })),
   );
 }
 

@@ -38,8 +38,8 @@ export const CLUSTER = {
     default: true,
     description:
       'Sends Kafka clients to the new leader of a partition that has moved. If off, the former leader ' +
-      'forwards until they refresh their metadata, which suits producers that never retry and proxies ' +
-      'that do not know KIP-951. Use the same value on all nodes.',
+      'forwards until they refresh their metadata, which suits proxies that do not know KIP-951. ' +
+      'Use the same value on all nodes.',
   }),
   alwaysRotateLeaders: toggle({
     default: false,

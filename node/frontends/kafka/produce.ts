@@ -189,7 +189,7 @@ function rejectIfMoved(write: Write, { request, call, moves }: Writing): Partiti
     errorCode: KAFKA_ERROR.NOT_LEADER_OR_FOLLOWER,
     errorMessage: `The partition has moved to node ${currentLeader.leaderId}`,
   };
-  // Given a leader with an epoch that it knows, franz-go would not even refresh its metadata.
+  // A client may know this epoch with another leader, so only a refresh can correct it.
   if (!hasNewEpoch) return rejection;
   moves.push(move);
   return { ...rejection, currentLeader };

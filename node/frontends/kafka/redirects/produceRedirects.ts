@@ -3,6 +3,7 @@
  *
  * librdkafka takes the new leader from a successful response. The other libraries need an error,
  * which only batches with sequence numbers get: any other would be overtaken before its retry.
+ * franz-go gets none, since it alone can use sequence numbers without retrying.
  */
 import {
   BATCH_HEADER_BYTES,
@@ -54,7 +55,7 @@ export class ProduceRedirects {
    */
   findRejection(name: PartitionName, batch: BatchSequence, call: RedirectCall): Move | null {
     const move = call.services.node.moves.find(name);
-    if (move === null || !mayRedirect(call) || readsAnnouncements(call)) return null;
+    if (move === null || !mayRedirect(call) || !needsRejection(call)) return null;
     const previous = this.#rejected.get(move.tenure);
     const isRejected = previous === undefined || (previous !== null && follows(batch, previous));
     this.#rejected.set(move.tenure, isRejected ? batch : null);
@@ -98,6 +99,10 @@ export class ProduceRedirects {
 
 function readsAnnouncements(call: RedirectCall): boolean {
   return call.version >= FIRST_WITH_LEADER && identifyLibrary(call) === 'librdkafka';
+}
+
+function needsRejection(call: RedirectCall): boolean {
+  return !readsAnnouncements(call) && identifyLibrary(call) !== 'franz-go';
 }
 
 function isSameProducer(a: BatchSequence, b: BatchSequence): boolean {

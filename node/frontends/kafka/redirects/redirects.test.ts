@@ -81,10 +81,18 @@ function endpointsOf({ leaderId }: { leaderId: number }) {
 }
 
 describe('a producer', () => {
-  test.each([JAVA, 'kgo'])('of %s is rejected until it retries on the connection', async (name) => {
+  test('of franz-go, which may never retry, is served; its consumer is redirected', async () => {
     const { move, connect } = await start();
     await move();
-    const client = await connect(name);
+    const client = await connect('kgo');
+    expect((await client.fetch()).errorCode).toBe(MOVED);
+    expect(await client.sendAll(0, 1, 2)).toEqual([0, 0, 0]);
+  });
+
+  test('of Java is rejected until it retries on the connection', async () => {
+    const { move, connect } = await start();
+    await move();
+    const client = await connect(JAVA);
     expect(await client.sendAll(0, 1, 2, 0, 1, 2)).toEqual([MOVED, MOVED, MOVED, 0, 0, 0]);
     expect(await client.send(3)).toMatchObject({ errorCode: 0, baseOffset: END + 3 });
   });
