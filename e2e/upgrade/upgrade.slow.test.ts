@@ -3,6 +3,7 @@ import { afterEach, expect, test } from '@jest/globals';
 import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
+import { assertDefined } from '../../base/assert.ts';
 import { supports } from '../../base/cluster/features.ts';
 import { SOFTWARE_VERSION } from '../../base/version.ts';
 import { connect, isWalrusError } from '../../client/index.ts';
@@ -219,6 +220,17 @@ async function expectRestorable({ cluster, client }: Released, topic: string): P
   expect(await valuesOf(client, topic)).toEqual(values);
 }
 
+/** After the upgrade is final, the release exits, and this version continues on its disk. */
+async function expectNoRollback({ cluster, command }: Released): Promise<void> {
+  const node = assertDefined(cluster.nodes.at(-1), 'The cluster has nodes');
+  await node.stop();
+  cluster.startNode(node, { command, mayEnd: true });
+  expect((await node.ended()).code).not.toBe(0);
+  expect(node.readLog()).toContain('UNSUPPORTED_VERSION');
+  cluster.startNode(node, { command: NODE_COMMAND });
+  await cluster.waitUntilReady();
+}
+
 function upgradeFirstRelease(released: Released): Promise<void> {
   return upgrade(released, async (isFirstUpgraded) => {
     // Whichever versions run beside each other, and whichever of them is asked.
@@ -239,6 +251,7 @@ for (const version of testedReleases()) {
       const released = await start(RELEASES[version], hasStore);
       if (featureLevel === 1) await upgradeFirstRelease(released);
       else await upgradeWithKafka(released, featureLevel);
+      await expectNoRollback(released);
       if (hasStore) await expectRestorable(released, 'ledger');
       const { nodes } = await released.client.admin.describeCluster();
       expect(new Set(nodes.map((node) => node.version))).toEqual(new Set([SOFTWARE_VERSION]));

@@ -2,6 +2,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import { bytesEqual } from '../../../base/binary/bytes.ts';
+import { FEATURE_LEVEL_MAX } from '../../../base/cluster/features.ts';
 import { isWalrusError } from '../../../base/errors.ts';
 import { fuzz } from '../../../protocol/testing/fuzz.ts';
 import { COMMAND_TYPES, anyCommand, commandOf } from '../testing/commandArbitrary.ts';
@@ -144,6 +145,18 @@ describe('encodeCommand() and decodeCommand()', () => {
     for (const other of [withByte(0, 0), withByte(0, 2), ...unknown]) {
       expect(codeOf(() => decodeCommand(other))).toBe('UNSUPPORTED_VERSION');
     }
+  });
+
+  test('raise the feature level with a version that earlier releases cannot read', () => {
+    const raise = (level: number) => encodeCommand({ type: 'RaiseFeatureLevel', level, boots: [] });
+    expect([7, 8, FEATURE_LEVEL_MAX].map((level) => raise(level)[0])).toEqual([
+      1,
+      8,
+      FEATURE_LEVEL_MAX,
+    ]);
+    expect(decodeCommand(raise(8))).toMatchObject({ level: 8 });
+    const ofNextRelease = raise(FEATURE_LEVEL_MAX + 1).with(0, FEATURE_LEVEL_MAX + 1);
+    expect(codeOf(() => decodeCommand(ofNextRelease))).toBe('UNSUPPORTED_VERSION');
   });
 
   test('reject input that is truncated, too long or out of range', () => {

@@ -3,7 +3,7 @@
  *
  * | at | size | field                                         |
  * |---:|-----:|-----------------------------------------------|
- * |  0 |    1 | command version, 1                            |
+ * |  0 |    1 | command version: 1, but see `versionOf`       |
  * |  1 |    1 | type: see COMMAND_NUMBERS                     |
  * |  2 |      | the command's fields: docs/metadata-format.md |
  *
@@ -13,6 +13,7 @@
  * be read never gets into the log.
  */
 import { ByteReader, ByteWriter } from '../../../base/binary/bytes.ts';
+import { FEATURE_LEVEL_MAX } from '../../../base/cluster/features.ts';
 import { WalrusError } from '../../../base/errors.ts';
 import type { Command, CommandType } from '../commands.ts';
 import type { Field } from '../../../base/binary/fields.ts';
@@ -20,6 +21,8 @@ import { COMMAND_FIELDS } from './commandFields.ts';
 
 /** The version of the layout above. */
 export const COMMAND_VERSION = 1;
+/** From this feature level on, each is also a command version. */
+const FIRST_VERSIONED_LEVEL = 8;
 
 /**
  * The type byte of each command. Persisted: never changed, never reused (2 was an earlier
@@ -123,13 +126,26 @@ function fieldsOf(type: CommandType): Field<unknown> {
   return COMMAND_FIELDS[type];
 }
 
+function isVersionedLevel(level: number): boolean {
+  return level >= FIRST_VERSIONED_LEVEL && level <= FEATURE_LEVEL_MAX;
+}
+
+/**
+ * The command that raises the feature level has that level as its version, so that every earlier
+ * release stops at it. Otherwise such a node would reject the level, and serve with another state.
+ */
+function versionOf(command: Command): number {
+  const isVersioned = command.type === 'RaiseFeatureLevel' && isVersionedLevel(command.level);
+  return isVersioned ? command.level : COMMAND_VERSION;
+}
+
 /**
  * Writes a command for the Raft log.
  * @throws {WalrusError} MALFORMED when an identifier or digest is not hex of its length.
  */
 export function encodeCommand(command: Command): Uint8Array<ArrayBuffer> {
   const writer = new ByteWriter();
-  writer.u8(COMMAND_VERSION).u8(COMMAND_NUMBERS[command.type]);
+  writer.u8(versionOf(command)).u8(COMMAND_NUMBERS[command.type]);
   fieldsOf(command.type).write(writer, command);
   return writer.finish();
 }
@@ -142,11 +158,11 @@ export function encodeCommand(command: Command): Uint8Array<ArrayBuffer> {
 export function decodeCommand(bytes: Uint8Array): Command {
   const reader = new ByteReader(bytes, 'metadata command');
   const version = reader.u8();
-  if (version !== COMMAND_VERSION) {
+  if (version !== COMMAND_VERSION && !isVersionedLevel(version)) {
     throw new WalrusError(
       'UNSUPPORTED_VERSION',
-      `Cannot read a metadata command of version ${version}: this build knows ` +
-        `${COMMAND_VERSION}; run the version that the other nodes run`,
+      `Cannot read a metadata command of version ${version}: this build knows feature levels ` +
+        `up to ${FEATURE_LEVEL_MAX}; run the version that the other nodes run`,
     );
   }
   const number = reader.u8();
@@ -160,5 +176,7 @@ export function decodeCommand(bytes: Uint8Array): Command {
   }
   const command = { type, ...(fieldsOf(type).read(reader) as object) } as Command;
   reader.end();
+  if (version !== versionOf(command))
+    throw new WalrusError('MALFORMED', `The metadata command ${type} has no version ${version}`);
   return command;
 }
