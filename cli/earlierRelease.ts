@@ -29,11 +29,13 @@ export interface EarlierRelease {
 export async function findEarlierRelease(nodes: readonly Member[]): Promise<EarlierRelease | null> {
   const versions = await mapAtOnce(nodes, ASKED_AT_ONCE_MAX, versionOf);
   if (!versions.includes('Earlier')) return null;
-  const behind = nodes.filter((_, at) => versions[at] !== 'Later');
+  // A node that does not respond may run a later version.
+  const isFinal = versions.every((version) => version === 'Earlier');
+  const behind = isFinal ? [] : nodes.filter((_, at) => versions[at] !== 'Later');
   return {
     status: {
       featureLevel: RELEASED_LEVEL,
-      featureLevelMax: RELEASED_LEVEL + 1,
+      featureLevelMax: isFinal ? RELEASED_LEVEL : RELEASED_LEVEL + 1,
       nodesBehind: behind.map(({ nodeId }) => nodeId).sort((a, b) => a - b),
       finalInMs: null,
     },

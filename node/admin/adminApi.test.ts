@@ -3,8 +3,10 @@
  * back.
  */
 import { describe, expect, jest, test } from '@jest/globals';
+import { FEATURE_LEVEL_MAX } from '../../base/cluster/features.ts';
 import { WalrusError, messageOf } from '../../base/errors.ts';
 import type { ClusterStatus, DrainStatus, Verdict } from '../../protocol/admin/types.ts';
+import { UPGRADE } from '../../protocol/peer/admin.ts';
 import { Scenario } from '../controller/testing/scenario.ts';
 import type { Machine } from '../sim/simCluster.ts';
 import { CRASH_ONLY } from '../sim/simDisk.ts';
@@ -537,4 +539,20 @@ describe('can-restart', () => {
     const { leader: remembered, nodes } = await admins.ask(leader, (api) => api.cluster());
     expect([remembered.isFresh, nodes.length]).toEqual([false, 3]);
   });
+});
+
+test('an upgrade is not final while an earlier release leads the metadata', async () => {
+  const admins = await Admins.start();
+  const asked = admins.scenario.running().find(({ parts }) => !parts!.metadata.isLeader)!;
+  const reported = { featureLevel: 7, featureLevelMax: 7, nodesBehind: [], finalInMs: null };
+  const { rpc } = asked.parts!;
+  const call = rpc.call.bind(rpc);
+  jest
+    .spyOn(rpc, 'call')
+    .mockImplementation((...args) =>
+      args[1].name === UPGRADE.name ? Promise.resolve(reported) : call(...args),
+    );
+  const status = await admins.ask(asked, (api) => api.upgrade(false));
+  expect(status).toMatchObject({ featureLevel: 7, featureLevelMax: FEATURE_LEVEL_MAX });
+  expect(await admins.refusal(asked, (api) => api.upgrade(true))).toEqual([409, 'NodesBehind']);
 });

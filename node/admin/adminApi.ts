@@ -83,6 +83,7 @@ import {
 } from './requests.ts';
 import type { ClusterLoad } from '../../protocol/client/describeLoad.ts';
 import { explainNoLoad } from '../services/admin/nodesAdmin.ts';
+import { checkUpgrade } from '../services/admin/upgradeStatus.ts';
 
 /** How long the metadata leader may take: a barrier, and an answer from memory. */
 const ASK_TIMEOUT_MS = 2000;
@@ -248,9 +249,10 @@ export class AdminApi {
 
   /** @throws {WalrusError} TIMED_OUT: outcome unknown; reasons NoLeader, NodesBehind. */
   async upgrade(finish: boolean): Promise<UpgradeStatus> {
-    return finish
+    const reported = finish
       ? await this.#tellLeader(UPGRADE, { finish })
       : await this.#askLeader(UPGRADE, { finish }, ASK_TIMEOUT_MS);
+    return checkUpgrade(reported, this.#opened().metadata.state, finish);
   }
 
   /**

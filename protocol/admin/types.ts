@@ -365,7 +365,7 @@ export interface VotersStatus {
 export interface UpgradeStatus {
   /** What all nodes of the cluster understand (base/cluster/features.ts). */
   readonly featureLevel: number;
-  /** The level that the metadata leader's version understands. */
+  /** The level that the metadata leader's version understands, or a later one on another node. */
   readonly featureLevelMax: number;
   /** Nodes that run an earlier version than that, or have not been heard from. */
   readonly nodesBehind: readonly number[];

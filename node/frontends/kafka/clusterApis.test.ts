@@ -195,3 +195,13 @@ test('UpdateFeatures finalizes an upgrade, and never downgrades', async () => {
   expect(await update(FEATURE_LEVEL_MAX)).toEqual([0, FEATURE_LEVEL_MAX]);
   expect(await update(1)).toEqual([K.INVALID_UPDATE_VERSION, FEATURE_LEVEL_MAX]);
 });
+
+test('UpdateFeatures names the nodes that are behind while an earlier release leads', async () => {
+  stage = await new KafkaCluster().start(0);
+  await stage.cluster.run(3000);
+  const reported = { featureLevel: 7, featureLevelMax: 7, nodesBehind: [3], finalInMs: null };
+  for (const { parts } of stage.cluster.machines) parts!.controller.levels.status = () => reported;
+  const featureUpdates = [{ feature: 'walrus.version', maxVersionLevel: FEATURE_LEVEL_MAX }];
+  const { errorMessage } = await stage.call(UpdateFeatures, { featureUpdates });
+  expect(errorMessage).toContain('these nodes are down or older: 3');
+});

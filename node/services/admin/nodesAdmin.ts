@@ -23,6 +23,7 @@ import { callLeader, isLeaderless } from './leaderRequests.ts';
 import type { LeaderCall } from './leaderRequests.ts';
 import type { ClusterLoad } from '../../../protocol/client/describeLoad.ts';
 import { checkLeads } from '../../controller/checkLeads.ts';
+import { checkUpgrade } from './upgradeStatus.ts';
 
 const LEADER_TIMEOUT_MS = 6000;
 
@@ -72,7 +73,8 @@ export class NodesAdmin {
    * Describes the upgrade, or finalizes it. @throws {WalrusError} METADATA_UNAVAILABLE, CONFLICT
    */
   async upgrade(finish: boolean): Promise<UpgradeStatus> {
-    return await this.#callLeader({ api: UPGRADE, request: { finish } });
+    const reported = await this.#callLeader({ api: UPGRADE, request: { finish } });
+    return checkUpgrade(reported, this.#context.parts.metadata.state, finish);
   }
 
   async #describe(): Promise<DescribeNodesResponse> {

@@ -444,3 +444,9 @@ function matches(said: string, expected: string | undefined): string {
     pieces.every((piece) => said.includes(piece));
   return isSame ? (expected ?? '') : said;
 }
+
+test('diagnose() names the older nodes while one of them leads the metadata', () => {
+  const nodes = [node(1), node(2, { version: '0.7.0' }), node(3)];
+  const [finding] = diagnose({ ...WELL, nodes });
+  expect(finding?.why).toContain('waiting for nodes 1, 3');
+});

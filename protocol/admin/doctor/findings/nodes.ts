@@ -1,6 +1,7 @@
 /** What is wrong with single nodes: processes, clocks, addresses, versions. */
 import { counted } from '../../../../base/text/counted.ts';
 import { NO_RECORDS, rangesText } from '../../replication.ts';
+import { withLaterReleases } from '../../upgrade.ts';
 import type { Facts, NodeFacts } from '../facts.ts';
 import { commandThere, listed, nodesText, startCommand } from '../finding.ts';
 import type { Check, Finding } from '../finding.ts';
@@ -143,7 +144,8 @@ function isBehind(status: NodeFacts['status']): boolean {
   return status !== null && (!status.isCaughtUp || status.incompleteReplicas > 0);
 }
 
-export const versionsDiffer: Check = ({ nodes, upgrade }) => {
+export const versionsDiffer: Check = ({ nodes, upgrade: reported }) => {
+  const upgrade = reported === null ? null : withLaterReleases(reported, nodes);
   const versions = [...new Set(nodes.map(({ version }) => version))].sort();
   const isFinal = upgrade === null || upgrade.featureLevel >= upgrade.featureLevelMax;
   if (versions.length < 2 && isFinal) return [];
