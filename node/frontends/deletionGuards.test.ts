@@ -125,8 +125,14 @@ test('a lost compacted segment does not fall back on a damaged object', async ()
   for (const key of world.keysIn('topics')) world.store.objects.delete(key);
   await world.verify(topic);
   await world.until(() => remoteOf(world.partition(topic)).damage.length > 0);
-  expect(JSON.stringify((await world.listLost(topic))[0]?.obstacle)).toContain('is damaged');
+  expect((await world.listLost(topic))[0]?.obstacle).toMatch(
+    /is damaged.*reset-offsets GROUP \S+\/0 --to 4`.*also deletes all earlier records/,
+  );
   expect(await giveUp(world, topic, 0)).toBe('CONFLICT');
+  // A group that is moved as advised continues, although the range is still lost.
+  await world.accept((await world.listLost(topic)).filter(({ obstacle }) => obstacle === null));
+  await world.write(topic, 'd', 'v');
+  expect(await world.read(topic, 4)).toHaveLength(1);
 });
 
 test('accept-loss gives up nothing for a range that is not lost', async () => {

@@ -8,6 +8,7 @@ import { sleep } from '../../../base/system/clock.ts';
 import { WalrusError, isWalrusError } from '../../../base/errors.ts';
 import { offset } from '../../../base/units.ts';
 import type { Offset } from '../../../base/units.ts';
+import { damageAdvice } from '../../../protocol/admin/damageAdvice.ts';
 import { APIS } from '../../../protocol/client/apis.ts';
 import { ACCEPTED_COUNT_MAX } from '../../../protocol/client/lostRecords.ts';
 import type {
@@ -125,7 +126,7 @@ export class LossAdmin {
     if (damage === undefined || isUploaded(record, segment)) return true;
     throw new WalrusError(
       'CORRUPT_SEGMENT',
-      `The object store has these offsets, but ${damage.key} is damaged; put it back and run \`walrus verify ${topic}\`, or delete the records before offset ${endOffset} with \`walrus topic delete-records\``,
+      `The object store has these offsets, but an object of their partition is damaged. ${damageAdvice({ topic, partition, to: endOffset, key: damage.key })}`,
     );
   }
 

@@ -4,6 +4,7 @@ import { assertDefined } from '../../../../base/assert.ts';
 import { resemblesBucket } from '../../../../base/system/objectStore.ts';
 import type { StoreProblem } from '../../../../base/system/objectStore.ts';
 import { sizeText } from '../../../../base/units.ts';
+import { damageAdvice } from '../../damageAdvice.ts';
 import { isLasting } from '../../tiering.ts';
 import type { FailureScope, StoreFailure } from '../../tiering.ts';
 import type { Facts } from '../facts.ts';
@@ -85,7 +86,7 @@ export function objectsDamaged({ tiering }: TieringFacts): Finding[] {
   return (tiering?.damaged ?? []).slice(0, 1).map(({ topic, partition, from, to, key }) => ({
     severity: 'critical',
     what: `The object store has missing or corrupt objects, such as that of ${topic}/${partition}, offsets ${from}-${to - 1}`,
-    why: `Unless the disks still have them, consumers stop there. Put ${key} back and verify the topic, or delete its records before offset ${to}`,
+    why: `Unless the disks still have them, consumers stop there. ${damageAdvice({ topic, partition, to, key })}`,
     command: `walrus verify ${topic}`,
   }));
 }

@@ -1,0 +1,19 @@
+/** What to do about records that cannot be read because an object in the store is damaged. */
+
+interface DamagedRange {
+  readonly topic: string;
+  readonly partition: number;
+  /** The first offset after the range. */
+  readonly to: number;
+  readonly key: string;
+}
+
+/** Lists the remedies, beginning with those that keep the other records. */
+export function damageAdvice({ topic, partition, to, key }: DamagedRange): string {
+  return [
+    `Put ${key} back, and run \`walrus verify ${topic}\``,
+    `If it is gone, keep the other records: stop each group that is stuck at these offsets, and run \`walrus group reset-offsets GROUP ${topic}/${partition} --to ${to}\``,
+    'Removing the range with `walrus topic delete-records` also deletes all earlier records of the partition, permanently',
+    'See docs/tiered-storage.md',
+  ].join('. ');
+}
