@@ -113,12 +113,12 @@ function tally(outcomes: readonly Outcome[]): Record<string, number> {
 }
 
 describe('one damaged byte', () => {
-  test('in a superblock is harmless: the other one serves', async () => {
+  test('in one superblock is harmless, because the other one is used', async () => {
     expect(tally(await damageEach(SUPERBLOCK_PATH, 0, 96))).toEqual({ harmless: 96 });
     expect(tally(await damageEach(SUPERBLOCK_PATH, 4096, 4192))).toEqual({ harmless: 96 });
   });
 
-  test('a torn superblock never loses a completed boot', () => {
+  test('in one superblock never resets the boot epoch', () => {
     for (const seed of testSeeds(40)) {
       const world = new StorageWorld(seed);
       for (let boot = 2; boot < 5; boot += 1) {
@@ -129,14 +129,14 @@ describe('one damaged byte', () => {
     }
   });
 
-  test('in both superblocks is damage, not emptiness', async () => {
+  test('in each superblock fails the open, so the disk is not mistaken for an empty one', async () => {
     const { world } = await atRest();
     world.disk.rot(SUPERBLOCK_PATH, 40);
     world.disk.rot(SUPERBLOCK_PATH, 4096 + 50);
     expect(() => world.open()).toThrow('both superblocks are damaged');
   });
 
-  test('in the catalog rejects the disk', async () => {
+  test('in the catalog makes the engine reject the disk', async () => {
     // Mark, CREATE, ALLOCATE, mark, FENCE; behind them is a mark that proves them.
     const sizes = 32 + 72 + 56 + 32 + 40;
     expect(tally(await damageEach(CATALOG_PATH, 0, sizes))).toEqual({ refused: sizes });
@@ -160,7 +160,7 @@ describe('one damaged byte', () => {
     });
   });
 
-  test('in the digest chain ends the valid prefix', () => {
+  test('in the digest of an unsynced batch truncates the replica before that batch', () => {
     const { world } = inFlight();
     const file = world.disk.open(arenaPath(0));
     const bytes = new Uint8Array(101);
@@ -175,7 +175,7 @@ describe('one damaged byte', () => {
     expect([world.replica(1).tail, world.replica(1).damage]).toEqual([1, null]);
   });
 
-  test('in an unsynced group truncates it permanently, even if a part is resent', () => {
+  test('in an unsynced batch discards the later ones permanently, even if that batch is resent', () => {
     const { world } = inFlight();
     const second = 128 + frameBytes(BATCHES[0]?.length ?? 0);
     world.disk.rot(arenaPath(0), second + 10);
@@ -188,7 +188,7 @@ describe('one damaged byte', () => {
     expect(world.replica(1).tail).toBe(2);
   });
 
-  test('is also detected at runtime, and reported by the read', () => {
+  test('is detected by a read while the disk is open, and fails later writes', () => {
     const world = new StorageWorld(1, NO_FAULTS);
     world.create(1);
     for (const batch of BATCHES) world.replica(1).append(batch, LEADER);
@@ -202,7 +202,7 @@ describe('one damaged byte', () => {
     expect(errors).toEqual(['CORRUPT_SEGMENT']);
   });
 
-  test('keeps the prefix before the first damage, with its end and digest', () => {
+  test('leaves the end offset and digest of the intact batches before it available', () => {
     const world = new StorageWorld(1, NO_FAULTS);
     const replica = world.create(1);
     const batches = Array.from({ length: 50 }, (_, i) => makeBatch(i, { text: 'x', bytes: 100 }));
@@ -221,8 +221,10 @@ describe('one damaged byte', () => {
       expect([replica.soundTail(), world.engine.damaged()]).toEqual([ends[bad], [1]]);
     }
   });
+});
 
-  test('a missing arena or catalog is damage', async () => {
+describe('a missing file', () => {
+  test('damages the replica if it is an arena, and fails the open if it is the catalog', async () => {
     const { world, image } = await atRest();
     world.disk.remove(arenaPath(0));
     world.disk.syncDirectory('storage');

@@ -40,7 +40,7 @@ interface Schema {
 }
 
 describe('without the WalrusCluster CRD', () => {
-  test('an operator says what is missing, waits, and continues when it is there', async () => {
+  test('the operator reports the missing CRD, and waits until it is installed', async () => {
     const world = new World();
     const watch = world.server.onRequest;
     let isInstalled = false;
@@ -77,7 +77,7 @@ describe('with an outdated WalrusCluster CRD', () => {
   const lacks =
     'The CustomResourceDefinition walrusclusters.walrus.io is older than this operator, and lacks';
 
-  test('that lacks fields that the operator writes, it waits for the new one', async () => {
+  test('the operator waits for a new CRD if fields that it writes are missing', async () => {
     const world = new World();
     world.server.definition = published('spec.upgrade', 'status.operation.blockedBy');
     const { operator } = world.startOperator('first');
@@ -93,7 +93,7 @@ describe('with an outdated WalrusCluster CRD', () => {
     expect(world.breaches).toEqual([]);
   });
 
-  test('that only lacks settings, it says so and works', async () => {
+  test('the operator logs the missing fields once and keeps working if they are only settings', async () => {
     const world = new World();
     const log: (LogFields | undefined)[] = [];
     world.logger = { log: (_level, _message, fields) => void log.push(fields) };

@@ -31,13 +31,13 @@ describe('SlowDisks', () => {
   test.each([
     ['fast enough', [SLOW_MS_MIN - 1, 1, 1]],
     ['as slow as the others', [300, 200, 250]],
-    ['alone', [300]],
-    ['silent', [undefined, 1, 1]],
-  ])('leaves one alone that is %s', (_why, times) => {
+    ['the only one', [300]],
+    ['not reporting', [undefined, 1, 1]],
+  ])('does not mark a disk as slow if it is %s', (_why, times) => {
     expect(noted(new SlowDisks(), times, 10 * SLOW_AFTER_MS)).toBe(false);
   });
 
-  test('keeps one until it has been clearly faster for a while, or stops reporting', () => {
+  test('treats a disk as slow until it has been clearly faster for a while, or stops reporting', () => {
     const disks = new SlowDisks();
     noted(disks, [300, 1, 1], SLOW_AFTER_MS);
     expect(noted(disks, [SLOW_MS_MIN - 1, 1, 1], 2 * FAST_AFTER_MS)).toBe(true);
@@ -47,7 +47,7 @@ describe('SlowDisks', () => {
   });
 });
 
-test('a node whose disk turns slow stops leading, and is a replica only where needed', async () => {
+test('a node whose disk turns slow stops leading, and no longer delays writes', async () => {
   const scenario = await Scenario.start({});
   await scenario.write(3);
   const slow = scenario.leader();
@@ -66,7 +66,7 @@ test('a node whose disk turns slow stops leading, and is a replica only where ne
 test.each([
   [180, []],
   [2000, [1]],
-])('beside idle nodes, a busy one with syncs of %i ms is compared with busy ones', (ms, slow) => {
+])('a busy disk with syncs of %i ms is compared only with other busy disks', (ms, slow) => {
   const disks = new SlowDisks();
   const syncMs = new Map([ms, 90, 90, 2, 2, 2].map((each, at) => [nodeId(at + 1), each]));
   const busyIds = [1, 2, 3].map(nodeId);

@@ -38,7 +38,7 @@ describe('a pod that is replaced', () => {
     expect(cluster.violations).toEqual([]);
   });
 
-  test('is not awaited if it is stuck terminating on a lost host', () => {
+  test('does not block the rollout if it is stuck terminating on a lost host', () => {
     const { cluster, ordinal } = firstReplaced();
     cluster.terminating.add(ordinal);
     const areDeleted = (): number =>
@@ -77,7 +77,7 @@ describe('a pod that is re-created', () => {
     expect(cluster.violations).toEqual([]);
   });
 
-  test('does not get a bad initial image, even if the pods were never all ready since', () => {
+  test('gets the corrected image instead of the broken first one, even before all pods are ready', () => {
     const cluster = new ModelCluster(4);
     cluster.badImages.add('bad');
     cluster.change({ image: 'bad' });
