@@ -23,6 +23,14 @@ async function ip(namespace: string, line: string): Promise<void> {
   await run('nsenter', inNamespace(namespace, 'ip', ...line.split(' ')));
 }
 
+/**
+ * The fixed address of a node's network card, or of the bridge for 0. A bridge would borrow that of
+ * a port. If that node lost power, all others would lose their gateway until ARP's entry expired.
+ */
+function macAddressOf(number: number): string {
+  return `02:00:00:00:00:${number.toString(16).padStart(2, '0')}`;
+}
+
 /** The names of all network namespaces. */
 export async function namespaces(): Promise<string[]> {
   const listed = await run('ip', ['netns', 'list']);
@@ -51,7 +59,7 @@ export async function makeNetwork(name: string): Promise<number> {
   const slot = await takeSlot(namespace);
   const { controlPlane, hostInterface, host, podRange } = addressesIn({ slot });
   await ip(namespace, 'link set lo up');
-  await ip(namespace, `link add ${BRIDGE} type bridge`);
+  await ip(namespace, `link add ${BRIDGE} address ${macAddressOf(0)} type bridge`);
   await ip(namespace, `addr add ${controlPlane}/24 dev ${BRIDGE}`);
   await ip(namespace, `link set ${BRIDGE} up`);
   await ip(namespace, `link set ${UPLINK} master ${BRIDGE} up`);
@@ -96,7 +104,8 @@ export async function makeNodeNetwork(spec: ClusterSpec, node: string): Promise<
   const hub = namespaceOf(spec.name);
   const own = nodeNamespace(spec.name, node);
   await run('ip', ['netns', 'add', own]);
-  await ip(hub, `link add ${node} type veth peer name eth0 netns ${own}`);
+  const card = `name eth0 address ${macAddressOf(number)} netns ${own}`;
+  await ip(hub, `link add ${node} type veth peer ${card}`);
   await ip(hub, `link set ${node} master ${BRIDGE} up`);
   await ip(hub, `route replace ${podRangeOf(addresses, number)} via ${address}`);
   await ip(own, 'link set lo up');
