@@ -16,7 +16,7 @@ import { beginRestoring, endRestoring, isRestoring } from './restoreIntent.ts';
 /** The options of the node that a restore uses. */
 interface FounderOptions {
   readonly restore?: RestoreOptions | undefined;
-  readonly addresses: { readonly peer: string };
+  readonly addresses: { readonly peer: string; readonly client: string };
   readonly clusterConfig: ClusterConfig;
   readonly tiering: { readonly location: string };
 }
@@ -50,6 +50,7 @@ export async function restoreIfNew(
   await world.pause(0);
   const founder = {
     peerAddress: options.addresses.peer,
+    clientAddress: options.addresses.client,
     config: options.clusterConfig,
     location: options.tiering.location,
   };

@@ -75,6 +75,8 @@ export interface RestoreOptions extends RestoreSource {
 /** The node that founds the cluster. */
 export interface Founder {
   readonly peerAddress: string;
+  /** Clients may ask for it before the node has registered. */
+  readonly clientAddress: string;
   readonly config: ClusterConfig;
   /** Of the new cluster's own store; '' for none. */
   readonly location: string;
@@ -101,7 +103,7 @@ export function previewRestore(
 ): RestoreReport {
   const id = '0'.repeat(32);
   const identity = { clusterId: id, diskId: id, bootNonce: id, nodeId: nodeId(1), bootEpoch: 1 };
-  const founder = { peerAddress: '', config: backup.state.config, location: '' };
+  const founder = { peerAddress: '', clientAddress: '', config: backup.state.config, location: '' };
   return refound(backup, {
     identity,
     nowMs,
@@ -272,12 +274,12 @@ function addFounder(state: MutableMetadata, { identity, founder }: Founding): vo
     sessionTimeoutMs: MAX_SESSION_TIMEOUT_MS,
     state: 'REGISTERED',
   });
-  const { peerAddress } = founder;
+  const { peerAddress, clientAddress } = founder;
   state.putNode({
     nodeId: id,
     diskId,
     peerAddress,
-    clientAddress: '',
+    clientAddress,
     httpAddress: '',
     zone: '',
     version: '',
