@@ -1,5 +1,5 @@
 /**
- * An embedded store of disk format 6, as release 0.7.0 left it without closing it. `orders` has
+ * An embedded store of disk format 6, as each release left it without closing it. `orders` has
  * several segments, a cursor, retention and deleted records, and a third topic was deleted.
  */
 import fs from 'node:fs';
@@ -9,12 +9,15 @@ import { afterAll, expect, test } from '@jest/globals';
 import { unpackArchive } from '../../base/testing/archive.ts';
 import { openStore } from './embedded.ts';
 
-const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'walrus-released-'));
+const RELEASES = ['0.7.0'];
 
-afterAll(() => fs.rmSync(directory, { recursive: true }));
+const root = fs.mkdtempSync(path.join(os.tmpdir(), 'walrus-released-'));
 
-test('a store of release 0.7.0 opens whole, and accepts new records', async () => {
-  const archive = fs.readFileSync('node/io/testdata/store-0.7.0.json.br');
+afterAll(() => fs.rmSync(root, { recursive: true }));
+
+test.each(RELEASES)('a store of release %s opens whole, and accepts records', async (release) => {
+  const directory = path.join(root, release);
+  const archive = fs.readFileSync(`node/io/testdata/store-${release}.json.br`);
   for (const [name, bytes] of unpackArchive(archive)) {
     const file = path.join(directory, name);
     fs.mkdirSync(path.dirname(file), { recursive: true });
