@@ -80,10 +80,23 @@ async function accessAnswers({ addresses }: Cluster): Promise<string[]> {
   return [...new Set(answers)];
 }
 
+/** A node learns of another's return with its next heartbeat. */
+async function waitUntilAllSeenUp(address: string): Promise<void> {
+  const client = await connect({ addresses: [address] });
+  try {
+    await waitFor(`${address} sees every node`, WHOLE_MS_MAX, async () => {
+      return (await client.admin.describeCluster()).nodes.every(({ isAlive }) => isAlive);
+    });
+  } finally {
+    await client.close();
+  }
+}
+
 /** What the CLI tells an operator while only the first node runs this version. */
 async function expectToldOfOlderNodes({ addresses }: Cluster): Promise<void> {
   const [upgraded = '', older = ''] = addresses;
   for (const address of [upgraded, older]) {
+    await waitUntilAllSeenUp(address);
     expect((await walrus(address, ['cluster', 'upgrade'])).out).toContain('waits for nodes 2, 3');
   }
   const finished = await walrus(older, ['cluster', 'upgrade', '--finish']);
