@@ -36,7 +36,11 @@ export async function startWalrusFor(profile: Profile, directory: string): Promi
   return {
     addresses: cluster.addresses,
     crashes: cluster.failures,
-    stop: (index) => nodeAt(index).stop(),
+    async stop(index) {
+      await nodeAt(index).stop();
+      const running = cluster.addresses.filter((_, at) => nodeAt(at).isRunning);
+      await waitUntilFenced(nodeAt(index).nodeId, running);
+    },
     async start(index) {
       const node = nodeAt(index);
       if (node.isRunning) return;
@@ -45,6 +49,21 @@ export async function startWalrusFor(profile: Profile, directory: string): Promi
     },
     end: () => cluster.end(),
   };
+}
+
+/** Tests expect a stop to be known at once. Walrus's nodes hear of it with their next heartbeat. */
+async function waitUntilFenced(nodeId: number, addresses: readonly string[]): Promise<void> {
+  const wire = new Wire();
+  try {
+    for (const address of addresses) {
+      await waitFor(`${address} knows that node ${nodeId} has stopped`, READY_MS_MAX, async () => {
+        const { brokers } = await wire.send(address, 'DescribeCluster', 0, {});
+        return brokers.every(({ brokerId }) => brokerId !== nodeId);
+      });
+    }
+  } finally {
+    wire.close();
+  }
 }
 
 export async function startKafkaFor(
