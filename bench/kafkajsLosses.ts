@@ -8,6 +8,9 @@ import path from 'node:path';
 import process from 'node:process';
 import { setTimeout as delay } from 'node:timers/promises';
 import { assertDefined } from '../base/assert.ts';
+import { checkHistory } from '../e2e/history/check.ts';
+import { isAcknowledged } from '../e2e/history/history.ts';
+import type { Anomaly, Outcome, ReadEvent } from '../e2e/history/history.ts';
 import { ClientProcess } from '../e2e/kafka/clientProcess.ts';
 import { install } from '../e2e/kafka/install.ts';
 import { Cluster } from '../e2e/launcher/cluster.ts';
@@ -76,6 +79,24 @@ const TRIALS: readonly Trial[] = [
   { name: 'restarts', settings: [], during: restartAll },
 ];
 
+/** What the program prints about one way of sending. */
+interface Way {
+  readonly name: string;
+  readonly outcomes: readonly Outcome[];
+  readonly events: readonly ReadEvent[];
+}
+
+function summarize({ name, outcomes, events }: Way): string {
+  const writers = [{ id: 0, outcomes }];
+  const findings = checkHistory({ topic: name, writers, readers: [{ name, events }] });
+  const count = (anomaly: Anomaly): number =>
+    findings.find((finding) => finding.anomaly === anomaly)?.count ?? 0;
+  const acknowledged = outcomes.filter(isAcknowledged).length;
+  const failed = outcomes.length - acknowledged;
+  const counts = `${count('lost')} lost, ${count('duplicate')} duplicated, ${failed} failed`;
+  return `${name}: ${acknowledged} acknowledged, ${counts}`;
+}
+
 async function run(
   { name, settings, during }: Trial,
   servers: Servers,
@@ -88,7 +109,7 @@ async function run(
   const args = [modules, servers.addresses.join(), name, ...servers.topicSettings, ...settings];
   let hasBegun = false;
   const program = new ClientProcess([process.execPath, script, ...args], log, (line) => {
-    if (hasBegun) process.stdout.write(`${name}: ${line}\n`);
+    if (hasBegun) process.stdout.write(`${name}: ${summarize(JSON.parse(line) as Way)}\n`);
     hasBegun = true;
   });
   try {

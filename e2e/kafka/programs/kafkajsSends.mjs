@@ -1,5 +1,5 @@
 // kafkajs sends in several ways at once, each to a topic of its own, until the input ends. Then it
-// reads the topics, and prints a line for each way: what was acknowledged, lost and stored twice.
+// reads the topics, and prints a line of JSON for each way: its name, outcomes and read events.
 // Arguments: the folder of the modules, addresses, a prefix for topics, settings of the topics.
 import { createRequire } from 'node:module';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -35,9 +35,8 @@ const WAYS = [
   idempotent: true,
   ...way,
   topic: `${prefix}-${index}`,
-  acknowledged: [],
-  failedCount: 0,
-  stored: new Map(),
+  outcomes: [],
+  events: [],
 }));
 
 let isSending = true;
@@ -53,12 +52,13 @@ async function connectProducer({ idempotent }) {
 async function send(way, producer) {
   for (let first = 0; isSending; first += way.count) {
     const values = Array.from({ length: way.count }, (_, i) => String(first + i));
-    const sends = way.sends(values).map((messages) =>
-      producer.send({ topic: way.topic, messages }).then(
-        () => way.acknowledged.push(...messages.map(({ value }) => value)),
-        () => (way.failedCount += messages.length),
-      ),
-    );
+    const sends = way.sends(values).map(async (messages) => {
+      const outcome = await producer.send({ topic: way.topic, messages }).then(
+        () => 'acknowledged',
+        () => 'unknown',
+      );
+      for (const { value } of messages) way.outcomes[Number(value)] = outcome;
+    });
     await Promise.all(sends);
     await pause(PAUSE_MS);
   }
@@ -86,12 +86,13 @@ async function readAll() {
   await consumer.run({
     autoCommit: false,
     eachBatch: async ({ batch: { topic, partition, messages } }) => {
-      const { stored } = WAYS.find((way) => way.topic === topic);
+      const { events } = WAYS.find((way) => way.topic === topic);
       for (const { offset, value } of messages) {
         const place = `${topic}/${partition}/${offset}`;
         if (seen.has(place)) continue;
         seen.add(place);
-        stored.set(String(value), (stored.get(String(value)) ?? 0) + 1);
+        const sequence = Number(String(value));
+        events.push({ type: 'record', writer: 0, sequence, partition, offset: Number(offset) });
         leftCount -= 1;
       }
     },
@@ -113,9 +114,5 @@ console.log('sending');
 await Promise.all(WAYS.map((way, index) => send(way, producers[index])));
 await pause(SETTLE_MS);
 await readAll();
-for (const { name, acknowledged, failedCount, stored } of WAYS) {
-  const lost = acknowledged.filter((value) => !stored.has(value)).length;
-  const doubled = [...stored.values()].filter((count) => count > 1).length;
-  const counts = `${lost} lost, ${doubled} doubled, ${failedCount} failed`;
-  console.log(`${name}: ${acknowledged.length} acknowledged, ${counts}`);
-}
+for (const { name, outcomes, events } of WAYS)
+  console.log(JSON.stringify({ name, outcomes, events }));
