@@ -3,10 +3,6 @@ const path = require('node:path');
 const timers = require('node:timers/promises');
 const vm = require('node:vm');
 const { TestEnvironment } = require('jest-environment-node');
-const { THROUGHPUT_FLAGS } = require('../../base/testing/throughput.ts');
-
-// The flags of tuneWorkers.ts have taken effect. Processes that tests start must not get them.
-process.execArgv = process.execArgv.filter((flag) => !THROUGHPUT_FLAGS.includes(flag));
 
 const { createContext, compileFunction } = vm;
 

@@ -1,6 +1,11 @@
 // Keeps modules loaded between the test files that share a sandbox (environment.cjs). Otherwise,
 // loading a cluster's code and optimizing it again takes longer than most files' tests.
 const Runtime = require('jest-runtime').default;
+const { THROUGHPUT_FLAGS } = require('../../base/testing/throughput.ts');
+
+// The flags of tuneWorkers.ts have taken effect. Processes that tests start must not get them.
+// Jest loads this file with any `--env`, and before it copies `process` into a sandbox.
+process.execArgv = process.execArgv.filter((flag) => !THROUGHPUT_FLAGS.includes(flag));
 
 /** For each sandbox: its modules and source maps by path, and the runtime of its current file. */
 const sandboxes = new WeakMap();
