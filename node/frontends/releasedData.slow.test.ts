@@ -6,7 +6,7 @@
  * 0.5.0 adds cuts with tails, the restored topic-4, the mirror `copy` and a queue's failed record.
  * In 0.6.0, topic-2 is compacted, topic-3 was deleted and restored with its queue, and `standby`
  * has failed over with a chosen gap. It has a host ACL, a quota by client id and no transactions.
- * 0.7.0 has the same first two topics and access settings, a deleted topic-3, and a journal.
+ * Later ones have the same first two topics and access settings, a deleted topic-3, and a journal.
  */
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
@@ -19,7 +19,7 @@ import { committedPosition } from '../state/queries.ts';
 import { TieredCluster } from '../testing/tiering/tieredCluster.ts';
 
 const TEST_MS_MAX = 60_000;
-const RELEASES = ['0.4.0', '0.5.0', '0.6.0', '0.7.0'];
+const RELEASES = ['0.4.0', '0.5.0', '0.6.0', '0.7.0', '0.8.0'];
 
 type Records = Record<string, string[]>;
 
