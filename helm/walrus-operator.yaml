@@ -3526,9 +3526,9 @@ metadata:
   labels:
     app.kubernetes.io/name: walrus-operator
     app.kubernetes.io/instance: walrus
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0-dev"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: walrus-0.8.0
+    helm.sh/chart: walrus-0.9.0-dev
 spec:
   maxUnavailable: 1
   selector:
@@ -3545,9 +3545,9 @@ metadata:
   labels:
     app.kubernetes.io/name: walrus-operator
     app.kubernetes.io/instance: walrus
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0-dev"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: walrus-0.8.0
+    helm.sh/chart: walrus-0.9.0-dev
 ---
 # Source: walrus/templates/rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -3557,9 +3557,9 @@ metadata:
   labels:
     app.kubernetes.io/name: walrus-operator
     app.kubernetes.io/instance: walrus
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0-dev"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: walrus-0.8.0
+    helm.sh/chart: walrus-0.9.0-dev
 rules:
   - apiGroups: [walrus.io]
     resources: [walrusclusters]
@@ -3638,9 +3638,9 @@ metadata:
   labels:
     app.kubernetes.io/name: walrus-operator
     app.kubernetes.io/instance: walrus
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0-dev"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: walrus-0.8.0
+    helm.sh/chart: walrus-0.9.0-dev
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -3660,9 +3660,9 @@ metadata:
   labels:
     app.kubernetes.io/name: walrus-operator
     app.kubernetes.io/instance: walrus
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0-dev"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: walrus-0.8.0
+    helm.sh/chart: walrus-0.9.0-dev
 rules:
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
@@ -3681,9 +3681,9 @@ metadata:
   labels:
     app.kubernetes.io/name: walrus-operator
     app.kubernetes.io/instance: walrus
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0-dev"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: walrus-0.8.0
+    helm.sh/chart: walrus-0.9.0-dev
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -3702,9 +3702,9 @@ metadata:
   labels:
     app.kubernetes.io/name: walrus-operator
     app.kubernetes.io/instance: walrus
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0-dev"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: walrus-0.8.0
+    helm.sh/chart: walrus-0.9.0-dev
 spec:
   replicas: 2
   selector:
@@ -3748,12 +3748,12 @@ spec:
           type: RuntimeDefault
       containers:
         - name: operator
-          image: walrus/walrus:0.8.0
+          image: walrus/walrus:0.9.0-dev
           imagePullPolicy: IfNotPresent
           args:
             - operator
             - --lease-name=walrus-operator
-            - --image=walrus/walrus:0.8.0
+            - --image=walrus/walrus:0.9.0-dev
             - --image-repository=walrus/walrus
             - --log-level=info
             - --resync=15

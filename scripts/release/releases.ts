@@ -7,4 +7,5 @@ export const RELEASES = {
   '0.5.0': 'd1bcb19b35e0bbe1d4f83120b7ace5bd38e182f5',
   '0.6.0': '16978587542d318e4c5e32f4963f892018b29940',
   '0.7.0': '575786634109c982f062769dfeaf0e879ae63e29',
+  '0.8.0': '793d626893643b62c2cbe26b07bc67ea7fb94335',
 } as const;
