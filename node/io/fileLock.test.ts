@@ -5,6 +5,7 @@ import { once } from 'node:events';
 import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
+import { lockFile, lockForReading } from './fileLock.ts';
 import { RealDisk } from './realDisk.ts';
 
 /** Takes the lock in a process of its own, keeps no reference to it, says so, and stays. */
@@ -116,4 +117,45 @@ test('the lock needs no disk space, apart from the optional name of its owner', 
     .filter((name) => fs.statSync(path.join(root, name)).size > 0);
   lock.release();
   expect(written).toEqual(['lock.owner']);
+});
+
+(process.platform === 'linux' ? describe : describe.skip)('the id of a dead owner', () => {
+  function nameOwner(pid: number | undefined): void {
+    fs.writeFileSync(`${root}/LOCK.owner`, JSON.stringify({ pid, host: os.hostname() }));
+  }
+
+  /** Names a process that has the lock file open, and no lock on it. */
+  function nameProcessWithFile(flags: 'r' | 'a' | 'r+'): void {
+    fs.writeFileSync(`${root}/LOCK`, '');
+    const descriptor = fs.openSync(`${root}/LOCK`, flags);
+    const child = spawn('cat', { stdio: ['pipe', 'ignore', 'ignore', descriptor] });
+    fs.closeSync(descriptor);
+    children.push(child);
+    nameOwner(child.pid);
+  }
+
+  test("does not lock the directory once it belongs to one of the newcomer's threads", () => {
+    const descriptor = fs.openSync(`${root}/LOCK`, 'w+');
+    for (const threadId of fs.readdirSync('/proc/self/task')) {
+      nameOwner(Number(threadId));
+      expect(() => lockFile(`${root}/LOCK`).release()).not.toThrow();
+    }
+    fs.closeSync(descriptor);
+  });
+
+  test.each(['r', 'a'] as const)(
+    'nor if a backup tool or a shell has it, with flags %s',
+    (flags) => {
+      nameProcessWithFile(flags);
+      expect(() => lockFile(`${root}/LOCK`).release()).not.toThrow();
+    },
+  );
+
+  test('differs from that of a living owner which has lost its lock', () => {
+    nameProcessWithFile('r+');
+    for (const lock of [lockFile, lockForReading])
+      expect(() => lock(`${root}/LOCK`)).toThrow(
+        expect.objectContaining({ code: 'DATA_DIR_LOCKED' }),
+      );
+  });
 });

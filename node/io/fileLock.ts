@@ -30,6 +30,8 @@ const SQLITE_BUSY = 5;
 /** A journal file would need space, so a full disk could not be opened to free it. */
 const LOCK_SQL = 'PRAGMA journal_mode = MEMORY; BEGIN EXCLUSIVE';
 const RENEWAL_MS = 100;
+/** The mode of a link in /proc/PID/fd shows how its file was opened. */
+const READ_WRITE = 0o600;
 
 /** The databases of all locks that are held: one that is garbage would be closed, and unlocked. */
 const held = new Set<DatabaseSync>();
@@ -43,10 +45,6 @@ const held = new Set<DatabaseSync>();
  */
 export function lockFile(file: string, { isRenewed = false } = {}): DiskLock {
   const database = begin(file);
-  if (isOpenInOwner(file)) {
-    database.close();
-    throw lockedError(file);
-  }
   held.add(database);
   writeOwner(file);
   // Windows ties a lock to its handle, so it cannot be lost there.
@@ -87,15 +85,21 @@ function keepRenewing(database: DatabaseSync): () => void {
   };
 }
 
-/** A process that merely has the id of a dead owner does not have this very file open. */
+/**
+ * Whether the named owner still has the file open as a holder does. A dead owner's id may now
+ * belong to a tool that copies the file, or to this process: /proc also resolves the ids of
+ * threads, and may be that of another pid namespace, so `process.pid` does not tell.
+ */
 function isOpenInOwner(file: string): boolean {
   const pid = readOwner(file)?.pid;
-  if (typeof pid !== 'number' || pid === process.pid) return false;
+  if (typeof pid !== 'number' || fs.existsSync(`/proc/self/task/${pid}`)) return false;
   try {
     const { dev, ino } = fs.statSync(file, { bigint: true });
     return fs.readdirSync(`/proc/${pid}/fd`).some((name) => {
-      const open = fs.statSync(`/proc/${pid}/fd/${name}`, { bigint: true, throwIfNoEntry: false });
-      return open?.dev === dev && open.ino === ino;
+      const link = `/proc/${pid}/fd/${name}`;
+      const open = fs.statSync(link, { bigint: true, throwIfNoEntry: false });
+      if (open?.dev !== dev || open.ino !== ino) return false;
+      return (fs.lstatSync(link).mode & READ_WRITE) === READ_WRITE;
     });
   } catch {
     return false; // it has ended or is another user's, or this is not Linux
@@ -113,6 +117,8 @@ export function lockForReading(file: string): DiskLock {
 }
 
 function begin(file: string, { readOnly = false } = {}): DatabaseSync {
+  // Before the lock is taken: a rival with the dead owner's id must not be turned away in turn.
+  if (isOpenInOwner(file)) throw lockedError(file);
   let database: DatabaseSync | undefined;
   try {
     const { DatabaseSync: Database } = loadSqlite();
