@@ -30,7 +30,11 @@ export type { EmbeddedStore } from '../storage/embedded/store.ts';
 export type { OutgoingHeader } from '../../protocol/outgoingRecord.ts';
 export type { EmbeddedInput, EmbeddedNewRecord } from '../storage/embedded/arguments.ts';
 export type { BackupResult } from '../storage/embedded/backup.ts';
-export type { ConsumeHandler, ConsumeOptions } from '../storage/embedded/consumer.ts';
+export type {
+  ConsumeContext,
+  ConsumeHandler,
+  ConsumeOptions,
+} from '../storage/embedded/consumer.ts';
 export type { EmbeddedCursor } from '../storage/embedded/cursor.ts';
 export type { EmbeddedHeader, EmbeddedRecord, WaitOptions } from '../storage/embedded/reader.ts';
 export type { EmbeddedRetention } from '../storage/embedded/retention.ts';

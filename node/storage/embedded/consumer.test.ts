@@ -1,8 +1,11 @@
+import { EventEmitter, once } from 'node:events';
 import { Readable, Writable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { expect, test } from '@jest/globals';
 import { MIB } from '../../../base/units.ts';
+import { arenaPath } from '../geometry.ts';
 import { EmbeddedWorld } from '../testing/embeddedWorld.ts';
+import type { CancellableHandler } from './consumer.ts';
 import type { EmbeddedRecord } from './reader.ts';
 
 async function make(values: string) {
@@ -160,4 +163,65 @@ test('close() stores a commit that still waits for a write', async () => {
   await world.settle(Promise.all([cursor.commit(1), store.close()]));
   world.disk.crash();
   expect(join(world.restart().topic('t').cursor('c').read())).toBe('b');
+});
+
+test.each(['before', 'after'])('consume() follows a seek() %s its error', async (when) => {
+  const { world, topic, cursor } = await make('abcd');
+  await world.settle(topic.deleteBefore(2));
+  if (when === 'after') await expect(cursor.consume(join)).rejects.toThrow('with seek()');
+  cursor.seek(topic.startOffset);
+  const stop = new AbortController();
+  await world.settle(
+    cursor.consume((records) => stop.abort(join(records)), { signal: stop.signal }),
+  );
+  expect([stop.signal.reason, cursor.committedOffset]).toEqual(['cd', 4]);
+});
+
+test('consume() follows a seek() past damage', async () => {
+  const { world, store, topic } = await make('');
+  for (const value of ['first', 'rotten', 'last']) await world.settle(topic.write(value));
+  await world.settle(store.close());
+  world.disk.open(arenaPath(0)).write(Uint8Array.of(0), world.find('rotten'));
+  const cursor = world.open().topic('t').cursor('c');
+  await expect(world.settle(cursor.consume(join))).rejects.toThrow(
+    'offset 2, for a cursor with seek',
+  );
+  cursor.seek(2);
+  const stop = new AbortController();
+  await world.settle(
+    cursor.consume((records) => stop.abort(join(records)), { signal: stop.signal }),
+  );
+  expect(stop.signal.reason).toBe('last');
+});
+
+test('a seek() that only looks ahead hides no later loss from consume()', async () => {
+  const { world, topic, cursor } = await make('abcd');
+  cursor.seek(2);
+  await world.settle(topic.deleteBefore(2));
+  await expect(cursor.consume(join)).rejects.toMatchObject({ code: 'OFFSET_OUT_OF_RANGE' });
+});
+
+test('close() ends consume() although its handler hangs, and tells the handler', async () => {
+  const { world, store, cursor } = await make('a');
+  const signals: AbortSignal[] = [];
+  const done = cursor.consume((_, { signal }) => new Promise(() => signals.push(signal)));
+  await world.settle(Promise.all([store.close(), done]));
+  expect(signals.map(({ reason }): unknown => reason)).toMatchObject([{ code: 'SHUTTING_DOWN' }]);
+  expect(world.open().topic('t').cursor('c').backlog).toBe(1);
+});
+
+test('a handler that is cancelled has neither failed nor finished', async () => {
+  const { world, topic, cursor } = await make('a');
+  const hang: CancellableHandler = (_, { signal }) => once(new EventEmitter(), 'never', { signal });
+  const errors: unknown[] = [];
+  const onError = (error: unknown): number => errors.push(error);
+  const stop = new AbortController();
+  const stopped = cursor.consume(hang, { signal: stop.signal, onError });
+  stop.abort();
+  await world.settle(stopped);
+  expect(cursor.backlog).toBe(1);
+  const deleted = cursor.consume(hang, { onError });
+  void topic.deleteCursor('c');
+  await expect(world.settle(deleted)).rejects.toThrow('has been deleted');
+  expect(errors).toEqual([]);
 });

@@ -13,8 +13,16 @@ const DEFAULT_MAX_RECORDS = 1000;
 const RETRY_MS_MIN = 100;
 const DEFAULT_RETRY_MS_MAX = 30_000;
 
+export interface ConsumeContext {
+  /** Aborts at the signal of `consume()`, at `close()`, and when the cursor is deleted. */
+  readonly signal: AbortSignal;
+}
+
 /** Gets at least one record. They count as done once it has returned, or its promise resolves. */
 export type ConsumeHandler = (records: EmbeddedRecord[]) => unknown;
+
+/** A handler that also takes the signal. */
+export type CancellableHandler = (records: EmbeddedRecord[], context: ConsumeContext) => unknown;
 
 export interface ConsumeOptions {
   /** Ends the call, once a running handler has finished and its records are committed. */
@@ -60,6 +68,8 @@ interface Source {
     readonly committedOffset: Offset;
   };
   readonly commit: (next: number) => Promise<void>;
+  /** Whether the program has skipped these lost records with `seek()`. */
+  readonly isSkipped: (loss: WalrusError) => boolean;
   readonly reader: RecordReader;
   readonly log: TopicLog;
 }
@@ -67,15 +77,18 @@ interface Source {
 export class Consumer {
   readonly #host: ConsumerHost;
   readonly #source: Source;
-  readonly #handler: ConsumeHandler;
+  readonly #handler: CancellableHandler;
   readonly #options: ConsumeOptions;
+  readonly #stop = new AbortController();
   #failureCount = 0;
+  /** A commit ends by itself, and its failure must be reported. */
+  #isCommitting = false;
 
   /** @throws {WalrusError} INVALID_CONFIG */
   constructor(
     host: ConsumerHost,
     source: Source,
-    handler: ConsumeHandler,
+    handler: CancellableHandler,
     options: ConsumeOptions,
   ) {
     checkArgument('The handler of consume()', handler, FUNCTION);
@@ -87,26 +100,50 @@ export class Consumer {
       : checkOptions(OPTIONS, options);
   }
 
+  /** Does not wait for the program's callbacks after `close()`, as nothing can be committed. */
   async run(): Promise<void> {
+    const { reader, log } = this.#source;
+    const { signal } = this.#options;
+    const closed = Promise.withResolvers<undefined>();
+    const onAbort = (): void => this.#stop.abort(signal?.reason);
+    const unwatch = log.watch(() => {
+      const reason = log.ended ?? reader.ended;
+      // Later, so that the program's listeners do not run in the middle of a change to the store.
+      if (reason) queueMicrotask(() => this.#stop.abort(reason));
+      if (reader.isOver(undefined) && !this.#isCommitting) closed.resolve(undefined);
+    });
+    signal?.addEventListener('abort', onAbort);
+    try {
+      await Promise.race([this.#loop(), closed.promise]);
+    } finally {
+      unwatch();
+      signal?.removeEventListener('abort', onAbort);
+    }
+  }
+
+  async #loop(): Promise<void> {
     const { cursor, reader, commit } = this.#source;
     while (!reader.isOver(this.#options.signal)) {
       if (reader.position !== cursor.committedOffset) reader.seek(cursor.committedOffset);
       const doneOffset = await this.#step();
       if (doneOffset === null || reader.isOver(undefined)) continue;
+      this.#isCommitting = true;
       await commit(Math.max(doneOffset, cursor.committedOffset));
+      this.#isCommitting = false;
     }
   }
 
   /** Returns the offset to commit, if there is one. */
   async #step(): Promise<number | null> {
-    const { reader } = this.#source;
+    const { reader, isSkipped } = this.#source;
     const { signal, onLoss, maxRecords = DEFAULT_MAX_RECORDS } = this.#options;
     let records: EmbeddedRecord[];
     try {
       records = reader.nextList(maxRecords);
     } catch (error) {
-      if (!onLoss || !isWalrusError(error, 'CORRUPT_SEGMENT', 'OFFSET_OUT_OF_RANGE')) throw error;
-      await onLoss(error);
+      if (!isWalrusError(error, 'CORRUPT_SEGMENT', 'OFFSET_OUT_OF_RANGE')) throw error;
+      if (onLoss) await onLoss(error);
+      else if (!isSkipped(error)) throw error;
       return Number(error.details['nextOffset']);
     }
     if (records.length > 0) return (await this.#handle(records)) ? reader.position : null;
@@ -117,15 +154,24 @@ export class Consumer {
   /** Returns whether the handler has finished. */
   async #handle(records: EmbeddedRecord[]): Promise<boolean> {
     try {
-      await this.#handler.call(undefined, records);
+      await this.#handler.call(undefined, records, { signal: this.#stop.signal });
       this.#failureCount = 0;
       return true;
     } catch (error) {
+      if (this.#isCancellation(error)) return false;
       this.#failureCount += 1;
       await this.#report(error);
       await this.#backOff();
       return false;
     }
+  }
+
+  /** `fetch` rejects with the reason of its signal, and Node's other calls have it as the cause. */
+  #isCancellation(error: unknown): boolean {
+    const { signal } = this.#stop;
+    if (!signal.aborted) return false;
+    const cause = typeof error === 'object' && error !== null && 'cause' in error && error.cause;
+    return error === signal.reason || cause === signal.reason;
   }
 
   async #report(error: unknown): Promise<void> {

@@ -2,7 +2,7 @@
 import { checkArgument, wholeNumber } from '../../../base/arguments.ts';
 import { WalrusError } from '../../../base/errors.ts';
 import { offset, type Offset } from '../../../base/units.ts';
-import { Consumer, type ConsumeHandler, type ConsumeOptions } from './consumer.ts';
+import { Consumer, type CancellableHandler, type ConsumeOptions } from './consumer.ts';
 import type { CursorNote } from './directory.ts';
 import { Followers } from './followers.ts';
 import { RecordReader, signalOf, type EmbeddedRecord, type WaitOptions } from './reader.ts';
@@ -20,6 +20,8 @@ export class EmbeddedCursor implements AsyncIterable<EmbeddedRecord> {
   readonly #followers: Followers;
   /** That of a running `consume()`. It is separate, so no other reader can take its records. */
   #consumerReader: RecordReader | null = null;
+  /** The target of the last `seek()`, and whether that was the start of the topic. */
+  #sought: { readonly offset: number; readonly wasStart: boolean } | null = null;
 
   /** For its topic only. */
   constructor(host: TopicHost, log: TopicLog, note: CursorNote) {
@@ -71,10 +73,10 @@ export class EmbeddedCursor implements AsyncIterable<EmbeddedRecord> {
    * Passes lists of records to a handler, from the committed offset on, and commits each list once
    * the handler has finished. After a failure, it retries with a growing delay. Resolves after the
    * signal or `close()`.
-   * @throws {WalrusError} CORRUPT_SEGMENT and OFFSET_OUT_OF_RANGE without `onLoss`; CONFLICT if the
-   *   cursor is being consumed already; DISK_FAILED
+   * @throws {WalrusError} CORRUPT_SEGMENT and OFFSET_OUT_OF_RANGE without `onLoss` or a `seek()`
+   *   to the end of the gap; CONFLICT if the cursor is being consumed already; DISK_FAILED
    */
-  async consume(handler: ConsumeHandler, options: ConsumeOptions = {}): Promise<void> {
+  async consume(handler: CancellableHandler, options: ConsumeOptions = {}): Promise<void> {
     this.#reader.checkUsable();
     if (this.#consumerReader) {
       const message = `Cannot consume the cursor "${this.name}" twice at once: abort the first call and await it`;
@@ -85,13 +87,26 @@ export class EmbeddedCursor implements AsyncIterable<EmbeddedRecord> {
     try {
       await new Consumer(
         this.#host,
-        { cursor: this, reader, log: this.#log, commit: (next) => this.#commit(next, true) },
+        {
+          cursor: this,
+          reader,
+          log: this.#log,
+          commit: (next) => this.#commit(next, true),
+          isSkipped: (loss) => this.#isSkipped(loss),
+        },
         handler,
         options,
       ).run();
     } finally {
       this.#consumerReader = null;
     }
+  }
+
+  /** Only a seek to the very end of a gap accepts it, so reading ahead hides no loss. */
+  #isSkipped({ code, details }: WalrusError): boolean {
+    const sought = this.#sought;
+    if (sought === null || sought.offset !== details['nextOffset']) return false;
+    return code === 'CORRUPT_SEGMENT' || sought.wasStart;
   }
 
   /**
@@ -117,6 +132,7 @@ export class EmbeddedCursor implements AsyncIterable<EmbeddedRecord> {
     checkDurable(this.#log, 'seek()', to);
     this.#log.checkKept(to);
     this.#reader.seek(offset(to));
+    this.#sought = { offset: to, wasStart: to === this.#log.startOffset };
     this.#followers.onSeek();
     this.#log.wake();
   }

@@ -120,7 +120,8 @@ export class TopicLog {
     if (at >= startOffset) return;
     const message =
       `Cannot read offset ${at} of topic "${name}": the records before ${startOffset} have been ` +
-      'deleted; to skip them, continue at topic.startOffset, for a cursor with seek()';
+      'deleted; to skip them, continue at topic.startOffset, for a cursor with seek() or the ' +
+      'onLoss option of consume()';
     throw new WalrusError('OFFSET_OUT_OF_RANGE', message, {
       details: { startOffset, topic: name, offset: at, nextOffset: startOffset },
     });
@@ -233,16 +234,22 @@ export class TopicLog {
 
   /** Resolves at the next `wake`, or when the signal aborts. */
   changed(signal?: AbortSignal): Promise<void> {
-    const listeners = (this.#listeners ??= new Set());
     return new Promise((resolve) => {
       const listener = (): void => {
-        listeners.delete(listener);
+        unwatch();
         signal?.removeEventListener('abort', listener);
         resolve();
       };
-      listeners.add(listener);
+      const unwatch = this.watch(listener);
       signal?.addEventListener('abort', listener);
     });
+  }
+
+  /** Calls a listener at each `wake`, until the returned function is called. */
+  watch(listener: () => void): () => void {
+    const listeners = (this.#listeners ??= new Set());
+    listeners.add(listener);
+    return () => void listeners.delete(listener);
   }
 
   /** Lets the readers that wait look again. */
