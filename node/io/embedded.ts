@@ -6,6 +6,7 @@ import fs from 'node:fs';
 import process from 'node:process';
 import * as zlib from 'node:zlib';
 import {
+  BOOLEAN,
   NON_EMPTY_STRING,
   checkOptions,
   oneOf,
@@ -16,6 +17,7 @@ import type { Kind, OptionsOf } from '../../base/arguments.ts';
 import { SILENT, type Logger } from '../../base/system/log.ts';
 import { MIB } from '../../base/units.ts';
 import { installZlib } from '../../protocol/compression/decompress.ts';
+import { openBackupDisk, openReadOnlyDisk } from './embeddedDisks.ts';
 import { installNativeCrc32c } from './nativeCrc32c.ts';
 import { RealClock } from './realClock.ts';
 import { RealDisk } from './realDisk.ts';
@@ -31,6 +33,7 @@ export type { OutgoingHeader } from '../../protocol/outgoingRecord.ts';
 export type { EmbeddedInput, EmbeddedNewRecord } from '../storage/embedded/arguments.ts';
 export type { BackupResult } from '../storage/embedded/backup.ts';
 export type {
+  CancellableHandler,
   ConsumeContext,
   ConsumeHandler,
   ConsumeOptions,
@@ -57,6 +60,10 @@ export interface OpenStoreOptions {
    * DISK_FULL until records are deleted. Default: no limit.
    */
   readonly maxSizeBytes?: number;
+  /** Opens an existing store or backup without changing a byte of it. Retention does not apply. */
+  readonly readOnly?: boolean;
+  /** Opens an existing store or backup, and holds its retention until `resumeRetention()`. */
+  readonly restore?: boolean;
 }
 
 const SIZE_LIMIT_BYTES_MIN = 16 * MIB;
@@ -78,6 +85,8 @@ const OPTIONS: OptionsOf<OpenStoreOptions> = {
     sync: oneOf('always', 'none'),
     logger: LOGGER,
     maxSizeBytes: wholeNumber(SIZE_LIMIT_BYTES_MIN),
+    readOnly: BOOLEAN,
+    restore: BOOLEAN,
   },
 };
 
@@ -92,11 +101,16 @@ export async function openStore(options: OpenStoreOptions): Promise<EmbeddedStor
     sync = 'always',
     logger = SILENT,
     maxSizeBytes,
+    readOnly = false,
+    restore = false,
   } = checkOptions(OPTIONS, options);
   await installNativeCrc32c(logger);
   installZlib(zlib);
   return openEmbedded({
-    disk: new RealDisk(directory, { renewsLocks: true }),
+    // A restore must not create a directory that would later pass for an empty store.
+    disk: readOnly
+      ? openReadOnlyDisk(directory)
+      : new RealDisk(directory, { renewsLocks: true, isPrepared: restore }),
     clock: new RealClock(),
     idleClock: new RealClock({ keepsAlive: false }),
     random: new RealRandom(),
@@ -104,8 +118,10 @@ export async function openStore(options: OpenStoreOptions): Promise<EmbeddedStor
     warn: logger === SILENT ? (message) => process.emitWarning(message) : undefined,
     sync,
     maxSizeBytes,
+    readOnly,
+    restore,
     systemBootId: readSystemBootId(),
-    openDisk: (target) => new RealDisk(target),
+    openDisk: openBackupDisk,
   });
 }
 

@@ -78,6 +78,7 @@ export class EmbeddedCursor implements AsyncIterable<EmbeddedRecord> {
    */
   async consume(handler: CancellableHandler, options: ConsumeOptions = {}): Promise<void> {
     this.#reader.checkUsable();
+    this.#host.checkWritable();
     if (this.#consumerReader) {
       const message = `Cannot consume the cursor "${this.name}" twice at once: abort the first call and await it`;
       throw new WalrusError('CONFLICT', message);

@@ -39,7 +39,7 @@ export class EmbeddedStore {
   /** For `openEmbedded` only. */
   constructor(options: OpenEmbeddedOptions, files: StoreFiles) {
     const { clock, idleClock = clock, random, logger = SILENT } = options;
-    const { engine, directory, isSynced } = files;
+    const { engine, directory, isSynced, retentionHold } = files;
     const upkeep = new Upkeep(files, idleClock, () => this.#logs());
     const turns = new Turns(files, clock, upkeep);
     this.engine = engine;
@@ -54,14 +54,22 @@ export class EmbeddedStore {
       random,
       upkeep,
       isSynced,
+      retentionHold,
       warn: options.warn ?? ((message) => logger.log('warn', message)),
       nextTurn: () => new Promise((resolve) => clock.defer(resolve)),
       checkHealthy: () => files.checkHealthy(),
+      checkWritable: () => this.#checkWritable(),
       admit: (bytes) => turns.admit(bytes),
       admitList: (bytes, accept) => turns.admitList(bytes, accept),
-      reserve: (log, batch, batchBytes) => turns.reserve(log, batch, batchBytes),
+      reserve: (log, batch, batchBytes) => {
+        this.#beforeWrite();
+        return turns.reserve(log, batch, batchBytes);
+      },
       addOpenBytes: (bytes) => turns.addOpenBytes(bytes),
-      change: (log) => turns.change(log),
+      change: (log) => {
+        this.#checkWritable();
+        turns.change(log);
+      },
       reject: (error) => turns.reject(error),
       flushed: () => turns.flushed(),
       changed: () => turns.changed(),
@@ -72,6 +80,21 @@ export class EmbeddedStore {
     for (const entry of directory.topics.values()) this.#add(entry);
     engine.onHealthChange(() => this.#topics.forEach(({ log }) => log.wake()));
     if (this.#topics.size > 0) upkeep.shrinkLater();
+  }
+
+  #checkWritable(): void {
+    if (this.#options.readOnly !== true) return;
+    const message =
+      'Cannot change the store: it is open with readOnly; open it without that option';
+    throw new WalrusError('INVALID_CONFIG', message);
+  }
+
+  #beforeWrite(): void {
+    this.#checkWritable();
+    const { retentionHold } = this.#files;
+    if (!retentionHold.isUnusedBackup) return;
+    retentionHold.noteUsed();
+    for (const log of this.#logs()) log.expire();
   }
 
   #logs(): TopicLog[] {
@@ -99,6 +122,8 @@ export class EmbeddedStore {
     if (found) return found.topic;
     checkName('topic', name, 'INVALID_TOPIC_NAME');
     if (this.#closing) throw closedError();
+    if (this.#options.readOnly === true)
+      throw new WalrusError('TOPIC_NOT_FOUND', `The read-only store has no topic "${name}"`);
     return this.#add(this.#host.directory.createTopic(name));
   }
 
@@ -111,11 +136,25 @@ export class EmbeddedStore {
     const found = this.#topics.get(name);
     if (!found) return;
     found.log.checkUsable();
+    this.#checkWritable();
     this.#topics.delete(name);
     found.log.end(new WalrusError('TOPIC_NOT_FOUND', `The topic "${name}" has been deleted`));
     found.topic.sealNow();
     this.#files.ends.forget(found.log.entry);
     this.#host.directory.deleteTopic(found.log.entry);
+  }
+
+  /**
+   * Applies the retention that a restore has held. Resolves when its deletions are durable.
+   * @throws {WalrusError} INVALID_CONFIG, DISK_FAILED, SHUTTING_DOWN
+   */
+  resumeRetention(): Promise<void> {
+    if (this.#closing) throw closedError();
+    this.#checkWritable();
+    for (const log of this.#logs()) this.#turns.change(log);
+    this.#files.retentionHold.release();
+    for (const log of this.#logs()) log.expire();
+    return this.#turns.changed();
   }
 
   /**

@@ -25,6 +25,7 @@ import { BACKUP_MARKER_PATH, removeBackupMarker } from './backupTarget.ts';
 import { CatalogCopy, countRecordBytes, repairCatalog } from './catalogCopy.ts';
 import { Directory } from './directory.ts';
 import { EndsFile, readEnds } from './endsFile.ts';
+import { RetentionHold } from './retentionHold.ts';
 import { readIfPossible, withFile } from './sideFiles.ts';
 import { StoreDisk } from './storeDisk.ts';
 import { StoreQueue, type CommitObserver } from './storeQueue.ts';
@@ -48,6 +49,10 @@ export interface OpenEmbeddedOptions {
   /** 'none' resolves when the records are written, so a power cut may lose them. */
   readonly sync?: 'always' | 'none';
   readonly maxSizeBytes?: number | undefined;
+  /** Rejects all changes. The recovery still writes, so `disk` should be an overlay. */
+  readonly readOnly?: boolean;
+  /** Requires an existing store, and holds its retention. */
+  readonly restore?: boolean;
   /** Changes whenever the operating system starts. Undefined if it cannot tell. */
   readonly systemBootId?: string | undefined;
   /** Opens the directory of a backup. */
@@ -59,6 +64,7 @@ export class StoreFiles implements CommitObserver {
   readonly directory: Directory;
   readonly ends: EndsFile;
   readonly isSynced: boolean;
+  readonly retentionHold: RetentionHold;
   readonly #disk: StoreDisk;
   readonly #queue: StoreQueue;
   readonly #copy: CatalogCopy;
@@ -92,6 +98,7 @@ export class StoreFiles implements CommitObserver {
     const foundEnds = readEnds(disk, newest, systemBootId);
     checkCatalogSize(disk, foundEnds.catalogBytes);
     removeBackupMarker(disk);
+    this.retentionHold = new RetentionHold(disk, opensCopy(options));
     const recovery = new TopicRecovery(foundEnds);
     const engine = this.#openEngine(options, recovery);
     this.engine = engine;
@@ -214,7 +221,12 @@ function checkCatalogSize(disk: Disk, wantedBytes: number): void {
   throw new WalrusError('DISK_FAILED', message, { details: { file: CATALOG_PATH } });
 }
 
-function formatIfEmpty({ disk, random }: OpenEmbeddedOptions): void {
+function opensCopy({ readOnly = false, restore = false }: OpenEmbeddedOptions): boolean {
+  return readOnly || restore;
+}
+
+function formatIfEmpty(options: OpenEmbeddedOptions): void {
+  const { disk, random } = options;
   // Before the superblocks are read, as another process may be creating the store right now.
   const hasData =
     disk.exists(BACKUP_MARKER_PATH) ||
@@ -230,6 +242,10 @@ function formatIfEmpty({ disk, random }: OpenEmbeddedOptions): void {
   }
   if (hasData) {
     const message = `Cannot open the store: ${SUPERBLOCK_PATH} is missing, so this is an incomplete copy or backup; open a complete one`;
+    throw new WalrusError('WRONG_DATA_DIR', message);
+  }
+  if (opensCopy(options)) {
+    const message = 'Cannot open the store: the directory has none; check the path';
     throw new WalrusError('WRONG_DATA_DIR', message);
   }
   formatDisk({ disk, random, clusterId: EMBEDDED_CLUSTER_ID, nodeId: nodeId(1) });

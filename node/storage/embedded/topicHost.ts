@@ -11,6 +11,8 @@ export interface Sealable {
 }
 
 export interface TopicHost extends LogHost, ReaderHost, ConsumerHost {
+  /** @throws {WalrusError} INVALID_CONFIG if the store was opened for reading only */
+  checkWritable(): void;
   /** `bytes` more are about to be accepted. @throws {WalrusError} OVERLOADED, DISK_FAILED */
   admit(bytes: number): void;
   /** Admits a whole list, so that `accept` is not interrupted by OVERLOADED. */

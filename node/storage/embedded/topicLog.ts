@@ -12,6 +12,7 @@ import { blockBytes, CHUNK_BYTES, FRESH_CHUNKS } from '../geometry.ts';
 import type { StoredReplica } from '../replica.ts';
 import type { CursorNote, Directory, TopicEntry } from './directory.ts';
 import { ageCheckMs, startBySize, type EmbeddedRetention } from './retention.ts';
+import type { RetentionHold } from './retentionHold.ts';
 import { SegmentReads, isBeingWritten, type SegmentsHost } from './segmentReads.ts';
 import type { Upkeep } from './upkeep.ts';
 
@@ -28,6 +29,7 @@ export interface LogHost extends SegmentsHost {
   readonly idleClock: Clock;
   readonly isSynced: boolean;
   readonly upkeep: Upkeep;
+  readonly retentionHold: RetentionHold;
 }
 
 export class TopicLog {
@@ -44,12 +46,14 @@ export class TopicLog {
   #ending: StoredReplica | null = null;
   #listeners: Set<() => void> | null = null;
   #ageTimer: Timer | null = null;
+  /** Rules that this process has set apply to an unused backup too. */
+  #hasOwnRules = false;
 
   constructor(host: LogHost, entry: TopicEntry) {
     this.#host = host;
     this.entry = entry;
     this.reads = new SegmentReads(host, this);
-    this.#expire();
+    this.expire();
   }
 
   get name(): string {
@@ -179,14 +183,24 @@ export class TopicLog {
 
   setRetention(retention: EmbeddedRetention): void {
     this.#host.directory.update(this.entry.note, { retention });
-    this.#ageTimer?.cancel();
-    this.#expire();
+    this.#hasOwnRules = true;
+    this.expire();
+  }
+
+  /** The rules that are not held back. */
+  get #activeRules(): EmbeddedRetention {
+    const { holdsAll, isUnusedBackup } = this.#host.retentionHold;
+    if (holdsAll) return {};
+    if (!isUnusedBackup || this.#hasOwnRules) return this.retention;
+    const rules = { ...this.retention };
+    delete rules.maxAgeMs;
+    return rules;
   }
 
   /** Applies the rules on size and cursors. */
   retain(): void {
     const { segments, cursors } = this.entry;
-    const { maxBytes, maxAgeMs, untilCommitted = false } = this.retention;
+    const { maxBytes, maxAgeMs, untilCommitted = false } = this.#activeRules;
     // Bytes that may still be lost must not displace those that are safe.
     let start =
       maxBytes === undefined
@@ -203,13 +217,14 @@ export class TopicLog {
     }
     if (start + this.startOffset > 0) this.deleteBefore(Math.min(start, this.durableOffset));
     if (maxAgeMs === undefined || this.startOffset >= this.last.tail) return;
-    this.#ageTimer ??= this.#host.idleClock.setTimer(ageCheckMs(maxAgeMs), () => this.#expire());
+    this.#ageTimer ??= this.#host.idleClock.setTimer(ageCheckMs(maxAgeMs), () => this.expire());
   }
 
   /** Applies all rules. */
-  #expire(): void {
+  expire(): void {
     const { idleClock, directory } = this.#host;
-    const { maxAgeMs } = this.retention;
+    const { maxAgeMs } = this.#activeRules;
+    this.#ageTimer?.cancel();
     this.#ageTimer = null;
     if (maxAgeMs !== undefined)
       this.deleteBefore(
