@@ -184,6 +184,9 @@ export const userStatus = object({
       Type.String({ maxLength: 128 }),
     ),
   ),
+  passwordKey: Type.Optional(
+    described('The key of the password in that Secret.', Type.String({ maxLength: 253 })),
+  ),
   appliedRules: described(
     'The ACLs that the operator has created, and deletes if they are removed from the spec.',
     // While a change is under way, those before it and those after it.

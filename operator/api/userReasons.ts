@@ -25,7 +25,7 @@ export const USER_REASONS = {
   SecretUnusable:
     'A Secret is missing, lacks the key, or has another owner. Changes that take rights away still apply. The operator retries within a minute.',
   Refused:
-    'The cluster or the API server rejected the change. The operator retries within a minute.',
+    'The cluster or the API server rejected a change. Removed ACLs are revoked nevertheless. The operator retries within a minute.',
 } as const satisfies Readonly<Record<string, string>>;
 
 export type UserJudgement = ReadyJudgement<keyof typeof USER_REASONS>;

@@ -35,6 +35,11 @@ export function authenticationOf({
   return spec.serviceAccount === undefined ? (spec.authentication ?? 'Password') : 'Token';
 }
 
+/** The key of the password in its Secret. */
+export function passwordKeyOf({ spec }: WalrusUser): string {
+  return spec.password?.key ?? 'password';
+}
+
 /** The Secret that the operator makes for a user without one. */
 export function ownSecretOf({ metadata, spec }: WalrusUser): string {
   return `${spec.cluster}-user-${metadata.name}`;

@@ -3,7 +3,7 @@ import { createHash, randomBytes } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import { API_VERSION, CLUSTER_ID_ANNOTATION, GROUP } from '../api/walrusCluster.ts';
 import type { WalrusCluster } from '../api/walrusCluster.ts';
-import { USER_KIND, ownSecretOf, userNameOf } from '../api/walrusUser.ts';
+import { USER_KIND, ownSecretOf, passwordKeyOf, userNameOf } from '../api/walrusUser.ts';
 import type { WalrusUser } from '../api/walrusUser.ts';
 import { PASSWORD_OMITTED, clientProperties, isLiteral } from '../desired/clientProperties.ts';
 import { bootstrapAddressOf, claimLabelsOf, namesOf } from '../desired/names.ts';
@@ -30,6 +30,7 @@ export interface UserPassword {
   /** The version before this pass updated the Secret's other keys, with the same password. */
   readonly earlierVersion?: string;
   readonly secretName: string;
+  readonly key: string;
 }
 
 /** Why there is no password. */
@@ -102,6 +103,7 @@ export class UserSecrets {
     return {
       password,
       secretName: ownSecretOf(user),
+      key: passwordKeyOf(user),
       version: versionIn(cluster, version),
       ...earlier,
     };
@@ -199,7 +201,8 @@ function givenPassword(
   if (secret === null) return { problem: `The Secret ${secretName} does not exist` };
   // A file that an editor has written ends with a line feed.
   const password = (secret.texts[key] ?? '').replace(/\r?\n$/, '');
-  if (password !== '') return { password, secretName, version: versionIn(cluster, secret.version) };
+  if (password !== '')
+    return { password, secretName, key, version: versionIn(cluster, secret.version) };
   return { problem: `The Secret ${secretName} has no password in ${key}` };
 }
 

@@ -1,11 +1,11 @@
 /** Gives one user the credentials, ACLs and quotas of its WalrusUser, and writes down how it is. */
-import { isWalrusError } from '../../base/errors.ts';
+import { type WalrusError, isWalrusError } from '../../base/errors.ts';
 import type { Clock } from '../../base/system/clock.ts';
 import { isOfTeam } from '../api/declared.ts';
 import type { UserJudgement } from '../api/userReasons.ts';
 import type { WalrusCluster } from '../api/walrusCluster.ts';
 import { authenticationOf, ownSecretOf, userNameOf } from '../api/walrusUser.ts';
-import type { WalrusUser } from '../api/walrusUser.ts';
+import type { WalrusUser, WalrusUserStatus } from '../api/walrusUser.ts';
 import { UserCertificates } from '../apply/userCertificates.ts';
 import { UserSecrets } from '../apply/userSecrets.ts';
 import type { UserPassword } from '../apply/userSecrets.ts';
@@ -18,7 +18,9 @@ import type { UserClient } from '../observe/userClient.ts';
 import { withinGrant } from '../plan/grants/teamUsers.ts';
 import { missingSupport } from '../plan/security/identities.ts';
 import {
+  UNKNOWN_KEY,
   afterChange,
+  appliedKeyOf,
   foundOf,
   restrictionOf,
   statusBefore,
@@ -27,6 +29,7 @@ import {
   userWords,
 } from '../plan/security/users.ts';
 import type { FoundUser, KnownUsers, UserFacts } from '../plan/security/users.ts';
+import { changeAcls, removeAcls } from './aclChanges.ts';
 import { Reports } from './reports.ts';
 import type { ReportsOptions } from './reports.ts';
 
@@ -50,7 +53,16 @@ export interface Visit {
   canAuthenticate(user: string, password: string): Promise<boolean>;
 }
 
-interface Outcome extends UserFacts {
+interface Changed {
+  /** What the cluster has now. */
+  readonly found: FoundUser;
+  /** Why an ACL or a quota is not applied. */
+  readonly rejection: WalrusError | null;
+}
+
+type AppliedPassword = Pick<UserPassword, 'version' | 'key'>;
+
+interface Outcome extends Changed, Omit<UserFacts, 'found'> {
   readonly judgement: UserJudgement;
 }
 
@@ -60,10 +72,10 @@ export class UserKeeper {
   readonly #certificates: UserCertificates;
   readonly #reports: Reports;
   /**
-   * By UID: the version of the Secret whose password the cluster has. It is kept until the status
+   * By UID: the source of the password that the cluster has. It is kept until the status
    * has it, because that write can conflict, and the watch lags.
    */
-  readonly #appliedVersions = new Map<string, string>();
+  readonly #appliedPasswords = new Map<string, AppliedPassword>();
 
   constructor(options: UserKeeperOptions) {
     this.#options = options;
@@ -75,29 +87,36 @@ export class UserKeeper {
   /** @returns false if it is worth trying again soon. */
   async keep(visit: Visit, declared: WalrusUser): Promise<boolean> {
     const { user, problems } = withinGrant(visit.cluster, declared);
-    const latest = (): WalrusUser => ({
-      ...(visit.unreported.get(user.metadata.uid) ?? user),
-      spec: user.spec,
-    });
     try {
-      const { judgement, ...facts } =
+      const { judgement, rejection, ...facts } =
         authenticationOf(user) === 'Password'
           ? await this.#keepWithPassword(visit, user)
           : await this.#keepWithoutPassword(visit, user);
       const isPartial = judgement[0] === 'True' && problems.length > 0;
       const message = `Only the granted part is applied: ${problems.join('; ')}`;
+      const granted: UserJudgement = isPartial ? ['False', 'NotGranted', message] : judgement;
       await this.writeStatus(
-        latest(),
-        isPartial ? ['False', 'NotGranted', message] : judgement,
+        latest(visit, user),
+        rejection === null ? granted : ['False', 'Refused', rejection.message],
         facts,
       );
-      return true;
+      return !isBrief(rejection);
     } catch (error) {
       if (!isOwnProblem(user, error)) throw error;
-      await this.writeStatus(latest(), ['False', 'Refused', error.message]);
-      // A new cluster has all features within seconds.
-      return !isWalrusError(error, 'FEATURE_UNAVAILABLE');
+      await this.writeStatus(latest(visit, user), ['False', 'Refused', error.message]);
+      return !isBrief(error);
     }
+  }
+
+  /** Applies only what takes rights away. */
+  async restrict(visit: Visit, declared: WalrusUser): Promise<void> {
+    await this.#change(visit, withinGrant(visit.cluster, declared).user, 'restrict');
+  }
+
+  /** Only removes the allow ACLs that the spec no longer has, which needs no status to be written. */
+  async revoke({ admin, known }: Visit, user: WalrusUser): Promise<void> {
+    const change = restrictionOf(userChange(user, foundOf(known, userNameOf(user))));
+    await removeAcls({ admin, term: this.#options.term }, change?.remove ?? []);
   }
 
   async writeStatus(
@@ -112,19 +131,26 @@ export class UserKeeper {
   /** Without its password, a user gains no rights. But it loses them whatever else is wrong. */
   async #keepWithPassword(visit: Visit, user: WalrusUser): Promise<Outcome> {
     const password = await this.#keepPassword(visit, user).catch(async (error: unknown) => {
-      if (isOwnProblem(user, error)) await this.#change(visit, user, 'restrict');
+      if (isOwnProblem(user, error) || isOutage(error)) await this.#change(visit, user, 'restrict');
       throw error;
     });
     if (typeof password === 'string') {
-      const found = await this.#change(visit, user, 'restrict');
-      return { judgement: ['False', 'SecretUnusable', password], found };
+      const changed = await this.#change(visit, user, 'restrict');
+      return { judgement: ['False', 'SecretUnusable', password], ...changed };
     }
-    const found = await this.#change(visit, user);
-    if (password === null) return { judgement: ['True', 'PasswordKept', keptMessage(user)], found };
-    const { secretName, version: passwordVersion } = password;
+    const changed = await this.#change(visit, user);
+    if (password === null)
+      return { judgement: ['True', 'PasswordKept', keptMessage(user)], ...changed };
+    const { secretName, version: passwordVersion, key: passwordKey } = password;
     const login = { ca: visit.ca, password: password.password };
     const remark = await this.#secrets.keepProperties(visit.cluster, user, login);
-    return { judgement: ['True', 'AsDeclared', remark], found, secretName, passwordVersion };
+    return {
+      judgement: ['True', 'AsDeclared', remark],
+      ...changed,
+      secretName,
+      passwordVersion,
+      passwordKey,
+    };
   }
 
   /** @returns the password, why there is none, or null if only the user knows it. */
@@ -150,68 +176,100 @@ export class UserKeeper {
   /** ACLs come first: removing one must take effect whatever else is wrong. */
   async #keepWithoutPassword(visit: Visit, user: WalrusUser): Promise<Outcome> {
     const { cluster } = visit;
-    const found = await this.#change(visit, user);
+    const changed = await this.#change(visit, user);
     const missing = missingSupport(cluster, user);
     const hasClientCa = cluster.spec.security?.tls?.clientCaSecretName !== undefined;
     if (missing !== null || authenticationOf(user) !== 'Certificate' || hasClientCa)
-      return { judgement: missing ?? ['True', 'AsDeclared', ''], found };
+      return { judgement: missing ?? ['True', 'AsDeclared', ''], ...changed };
     const problem = await this.#certificates.keep(cluster, user, this.#options.clock.wallMs());
-    if (problem !== null) return { judgement: ['False', 'SecretUnusable', problem], found };
-    return { judgement: ['True', 'AsDeclared', ''], found, secretName: ownSecretOf(user) };
+    if (problem !== null) return { judgement: ['False', 'SecretUnusable', problem], ...changed };
+    return { judgement: ['True', 'AsDeclared', ''], ...changed, secretName: ownSecretOf(user) };
   }
 
-  /** @returns what the cluster has then. */
   async #change(
-    { admin, known, unreported }: Visit,
+    visit: Visit,
     user: WalrusUser,
     extent: 'all' | 'restrict' = 'all',
-  ): Promise<FoundUser> {
+  ): Promise<Changed> {
     const { clock, term } = this.#options;
+    const { admin } = visit;
     const name = userNameOf(user);
-    const before = foundOf(known, name);
+    const before = foundOf(visit.known, name);
     const whole = userChange(user, before);
     const change = extent === 'all' ? whole : restrictionOf(whole);
-    if (change === null) return before;
-    const status = statusBefore(user, change, clock.wallMs());
-    unreported.set(user.metadata.uid, await this.#reports.write(user, status));
-    const { add, remove, limits } = change;
+    if (change === null) return { found: before, rejection: null };
+    const status = statusBefore(latest(visit, user), change, clock.wallMs());
+    await this.#writeAhead(visit, user, status).catch(async (error: unknown) => {
+      if (isOutage(error)) await this.revoke(visit, user);
+      throw error;
+    });
+    const { applied, rejection } = await changeAcls({ admin, term }, change);
     assertHeld(term);
-    try {
-      if (add.length + remove.length > 0) await admin.alterAcls({ add, remove });
-    } finally {
-      // An invalid ACL must not free a user from its quotas.
-      assertHeld(term);
-      if (Object.keys(limits).length > 0) await admin.alterUserQuotas(name, limits);
-    }
-    await this.#record(user, userWords(change));
-    return afterChange(before, change);
+    if (Object.keys(change.limits).length > 0) await admin.alterUserQuotas(name, change.limits);
+    const done = { ...change, ...applied };
+    const words = userWords(done);
+    if (words !== '') await this.#record(user, words);
+    return { found: afterChange(before, done), rejection };
   }
 
-  async #setPassword(
-    { admin, known: { names } }: Visit,
-    user: WalrusUser,
-    password: UserPassword,
-  ): Promise<void> {
+  async #writeAhead(visit: Visit, user: WalrusUser, status: WalrusUserStatus): Promise<void> {
+    const written = await this.#reports.write(latest(visit, user), status);
+    visit.unreported.set(user.metadata.uid, written);
+  }
+
+  async #setPassword(visit: Visit, user: WalrusUser, password: UserPassword): Promise<void> {
+    const { admin, known } = visit;
+    const { metadata, status } = user;
     const name = userNameOf(user);
-    const { uid } = user.metadata;
-    const reported = user.status?.passwordVersion ?? '';
-    const applied = this.#appliedVersions.get(uid) ?? reported;
-    const isSet = names.has(name) && [password.version, password.earlierVersion].includes(applied);
+    const { version, key } = password;
+    const exists = known.names.has(name);
     // Setting the same password again would invalidate the user's HTTP session tokens.
+    const isSet = exists && (await this.#hasPassword(visit, user, password));
     if (!isSet) {
+      // After an interruption, the spec may return to a source whose password the cluster has lost.
+      this.#appliedPasswords.delete(metadata.uid);
+      if (status?.passwordVersion !== undefined)
+        await this.#writeAhead(visit, user, { ...status, passwordVersion: '' });
       assertHeld(this.#options.term);
       await admin.upsertUser({ name, password: password.password });
     }
-    if (password.version === reported) this.#appliedVersions.delete(uid);
-    else this.#appliedVersions.set(uid, password.version);
+    const isReported = isSet && version === status?.passwordVersion && key === status.passwordKey;
+    if (isReported) this.#appliedPasswords.delete(metadata.uid);
+    else this.#appliedPasswords.set(metadata.uid, { version, key });
     if (isSet) return;
-    const what = names.has(name) ? 'has the password of' : 'was created with the password in';
+    const what = exists ? 'has the password of' : 'was created with the password in';
     await this.#record(user, `The user ${name} ${what} the Secret ${password.secretName}`);
+  }
+
+  /** Whether the user's password was last set from this source. */
+  async #hasPassword(visit: Visit, user: WalrusUser, password: UserPassword): Promise<boolean> {
+    const { version, key } = this.#appliedPasswords.get(user.metadata.uid) ?? {
+      version: user.status?.passwordVersion ?? '',
+      key: appliedKeyOf(user),
+    };
+    if (![password.version, password.earlierVersion].includes(version)) return false;
+    if (key !== UNKNOWN_KEY) return key === password.key;
+    return await visit.canAuthenticate(userNameOf(user), password.password);
   }
 
   async #record(user: WalrusUser, message: string): Promise<void> {
     await this.#options.events.record(user, { type: 'Normal', reason: 'UserChanged', message });
   }
+}
+
+/** The object with what this pass has written into its status. */
+function latest({ unreported }: Visit, user: WalrusUser): WalrusUser {
+  return { ...(unreported.get(user.metadata.uid) ?? user), spec: user.spec };
+}
+
+/** A new cluster has all features within seconds. */
+function isBrief(error: unknown): boolean {
+  return isWalrusError(error, 'FEATURE_UNAVAILABLE');
+}
+
+/** A conflict is none: the next pass follows at once, and makes the whole change. */
+function isOutage(error: unknown): boolean {
+  return isKubeError(error) && error.status !== 409;
 }
 
 /** Whether the other users can continue. A team controls what its namespace answers. */

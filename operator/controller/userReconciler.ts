@@ -14,6 +14,7 @@ import { ClusterSecrets } from '../apply/clusterSecrets.ts';
 import { Ledger } from '../apply/ledger.ts';
 import { UserSecrets } from '../apply/userSecrets.ts';
 import { namesOf } from '../desired/names.ts';
+import { type KubeError, isKubeError } from '../kube/api.ts';
 import { isSilence } from '../observe/topicClient.ts';
 import { type ConnectUsers, type UserClient, canAuthenticate } from '../observe/userClient.ts';
 import { type UserOwner, admitUsers } from '../plan/grants/teamUsers.ts';
@@ -42,7 +43,8 @@ export interface ClusterUsers extends Place {
 }
 
 interface Declarations extends Pick<ClusterUsers, 'users' | 'isSeen'> {
-  readonly managed: ReadonlyMap<string, string>;
+  /** null if their Secret is not the operator's. */
+  readonly managed: ReadonlyMap<string, string> | null;
   readonly owners: Ledger<UserOwner>;
 }
 
@@ -62,7 +64,7 @@ export class UserReconciler {
    * @throws {KubeError}, {Deposed}
    */
   async reconcile(given: ClusterUsers): Promise<number | null> {
-    const { lease, resyncMs } = this.#options;
+    const { lease } = this.#options;
     const place = reach(given, lease, given.users[0]);
     if ('retryMs' in place) {
       if (place.why !== null) await this.#reportAll(given.users, place.why);
@@ -74,11 +76,6 @@ export class UserReconciler {
     const managed = await this.#secrets.managed(cluster);
     const owners = await this.#ledger<UserOwner>(cluster, namesOf(cluster).teamUsers);
     if ((managed?.size ?? 0) + owners.entries.size + users.length === 0) return null;
-    if (managed === null) {
-      const message = `The Secret ${namesOf(cluster).users} belongs to something else. Delete it, or give the WalrusCluster another name`;
-      await this.#reportAll(users, ['False', 'SecretUnusable', message]);
-      return resyncMs;
-    }
     if (!cluster.spec.paused) return await this.#visit(place, { ...given, users, managed, owners });
     await this.#reportAll(users, ['Unknown', 'ClusterPaused', PAUSED]);
     return null;
@@ -106,6 +103,12 @@ export class UserReconciler {
           canAuthenticate(connect, addresses, { ...access, credentials: { user, password } }),
       };
       visit = { ...visit, known: await this.#enforceGrants(visit, declared) };
+      if (declared.managed === null) {
+        await this.#restrictAll(visit);
+        const message = `The Secret ${namesOf(cluster).users} belongs to something else. Delete it, or give the WalrusCluster another name`;
+        await this.#reportAll([...unreported.values()], ['False', 'SecretUnusable', message]);
+        return this.#options.resyncMs;
+      }
       visit = { ...visit, known: await this.#deleteGone(visit, declared.managed) };
       const areSettled = await this.#keepAll(visit);
       await passwords.save(visit.generated); // users work without it
@@ -149,7 +152,6 @@ export class UserReconciler {
    */
   async #deleteGone(visit: Visit, managed: ReadonlyMap<string, string>): Promise<KnownUsers> {
     const { cluster, unreported } = visit;
-    let { known } = visit;
     const holders = holdersOf(visit);
     const leaving = [...holders].filter(
       ([, user]) => user.spec.deletionPolicy === 'Delete' && !isOfTeam(user),
@@ -157,30 +159,57 @@ export class UserReconciler {
     const wanted = new Map(leaving.map(([name, { metadata }]) => [name, metadata.uid]));
     const gone = new Map([...managed].filter(([, uid]) => !unreported.has(uid)));
     const noted = new Map([...wanted, ...gone]);
-    await this.#secrets.manage(cluster, { before: managed, after: noted });
+    const failure = await failureOf(
+      this.#secrets.manage(cluster, { before: managed, after: noted }),
+    );
+    let { known } = visit;
     for (const name of gone.keys()) {
       known = await deleteUser({ ...this.#options, ...visit, known }, name);
       visit.generated.delete(name);
     }
-    await this.#secrets.manage(cluster, { before: noted, after: wanted });
-    return known;
+    const problem =
+      failure ?? (await failureOf(this.#secrets.manage(cluster, { before: noted, after: wanted })));
+    if (problem === null) return known;
+    await this.#restrictAll({ ...visit, known });
+    throw problem;
   }
 
-  /** @returns whether all users are as far as they can come. */
+  /** While new users cannot be written down, nobody gains a right, but removals take effect. */
+  async #restrictAll(visit: Visit): Promise<void> {
+    for (const user of holdersOf(visit).values())
+      await failureOf(this.#keeper.restrict(visit, user));
+  }
+
+  /** One user's failure does not hold up the others. @returns whether all are as far as they can come. */
   async #keepAll(visit: Visit): Promise<boolean> {
-    const users = [...visit.unreported.values()];
     const holders = holdersOf(visit);
+    let firstFailure: KubeError | null = null;
     let areSettled = true;
-    for (const user of users) {
-      const holder = holders.get(userNameOf(user)) ?? user;
-      const conflict = nameConflict(visit.cluster, user, visit.known.names);
-      if (conflict !== null) await this.#keeper.writeStatus(user, ['False', 'Reserved', conflict]);
-      else if (holder !== user)
-        await this.#keeper.writeStatus(user, ['False', 'DeclaredTwice', twice(holder)]);
-      else if (!(await this.#keeper.keep(visit, user))) areSettled = false;
+    for (const user of [...visit.unreported.values()]) {
+      const result = await this.#keep(visit, user, holders).catch(asKubeError);
+      if (typeof result === 'boolean') areSettled &&= result;
+      else firstFailure ??= result;
       visit.unreported.delete(user.metadata.uid);
     }
+    if (firstFailure !== null) throw firstFailure;
     return areSettled;
+  }
+
+  async #keep(
+    visit: Visit,
+    user: WalrusUser,
+    holders: ReadonlyMap<string, WalrusUser>,
+  ): Promise<boolean> {
+    const holder = holders.get(userNameOf(user)) ?? user;
+    const conflict = nameConflict(visit.cluster, user, visit.known.names);
+    if (conflict !== null) {
+      // The ACLs that it made before the name was taken. A team can forge that list.
+      if (!isOfTeam(user) && holder === user) await this.#keeper.revoke(visit, user);
+      await this.#keeper.writeStatus(user, ['False', 'Reserved', conflict]);
+    } else if (holder !== user)
+      await this.#keeper.writeStatus(user, ['False', 'DeclaredTwice', twice(holder)]);
+    else return await this.#keeper.keep(visit, user);
+    return true;
   }
 
   async #reportAll(users: readonly WalrusUser[], judgement: UserJudgement): Promise<void> {
@@ -190,6 +219,15 @@ export class UserReconciler {
 
 const RESERVED = `The operator authenticates as ${OPERATOR_USER}. Create the WalrusUser with another name`;
 const PAUSED = 'Unset spec.paused on the WalrusCluster to reconcile this user';
+
+function asKubeError(error: unknown): KubeError {
+  if (isKubeError(error)) return error;
+  throw error;
+}
+
+function failureOf(work: Promise<void>): Promise<KubeError | null> {
+  return work.then(() => null, asKubeError);
+}
 
 function isOperator(user: WalrusUser): boolean {
   return userNameOf(user) === OPERATOR_USER;

@@ -7,6 +7,7 @@ import type { UserClient } from '../observe/userClient.ts';
 import type { Admission } from '../plan/grants/teamUsers.ts';
 import { foundOf } from '../plan/security/users.ts';
 import type { KnownUsers } from '../plan/security/users.ts';
+import { removeAcls } from './aclChanges.ts';
 
 interface Removal {
   readonly cluster: WalrusCluster;
@@ -18,15 +19,10 @@ interface Removal {
 
 /** @returns what the cluster still has. */
 export async function revoke(removal: Removal, admission: Admission): Promise<KnownUsers> {
-  const { admin, term } = removal;
   let { known } = removal;
   for (const [name, { keepsPassword }] of admission.revoked)
     known = await deleteUser({ ...removal, known }, name, keepsPassword);
-  // One request takes only so many ACLs.
-  for (const remove of Map.groupBy(admission.excessRules, (rule) => rule.principal).values()) {
-    assertHeld(term);
-    await admin.alterAcls({ remove });
-  }
+  await removeAcls(removal, admission.excessRules);
   const removed = new Set(admission.excessRules);
   return { ...known, rules: known.rules.filter((rule) => !removed.has(rule)) };
 }
@@ -46,7 +42,7 @@ export async function deleteUser(
   const names = new Set(known.names);
   assertHeld(term);
   if (!keepsPassword && names.delete(name)) await admin.deleteUser(name);
-  if (rules.length > 0) await admin.alterAcls({ remove: rules });
+  await removeAcls({ admin, term }, rules);
   if (Object.keys(none).length > 0) await admin.alterUserQuotas(name, none);
   const of = `${cluster.metadata.namespace}/${cluster.metadata.name}`;
   logger.log('info', 'deleted a user with its WalrusUser or grant', { cluster: of, user: name });

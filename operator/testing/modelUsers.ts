@@ -4,6 +4,7 @@
 import { type AccessRule, ruleProblem } from '../../base/access/access.ts';
 import { WalrusError } from '../../base/errors.ts';
 import type { UserQuotas } from '../../client/index.ts';
+import { MAX_RULES_PER_COMMAND } from '../../node/state/limits.ts';
 import type { ClientAccess } from '../observe/clusterAccess.ts';
 import type { UserClient } from '../observe/userClient.ts';
 import type { ModelNodes } from '../plan/testing/nodes.ts';
@@ -64,6 +65,8 @@ export class ModelUsers {
           act(`delete user ${name}`, ({ passwords }) => void passwords.delete(name)),
         alterAcls: ({ add = [], remove = [] }) =>
           act('alter rules', (access) => {
+            if (add.length + remove.length > MAX_RULES_PER_COMMAND)
+              throw new WalrusError('TOO_LARGE', 'Cannot change so many ACLs');
             const [problem] = add.flatMap((rule) => ruleProblem(rule as AccessRule) ?? []);
             if (problem !== undefined) throw new WalrusError('INVALID_CONFIG', problem);
             const left = access.rules.filter((rule) => !remove.some((each) => isSame(each, rule)));

@@ -322,6 +322,10 @@ spec:
                   maxLength: 128
                   type: string
                   description: The version of the Secret from which the password was last set.
+                passwordKey:
+                  maxLength: 253
+                  type: string
+                  description: The key of the password in that Secret.
                 appliedRules:
                   type: array
                   maxItems: 1408

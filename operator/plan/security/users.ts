@@ -10,7 +10,7 @@ import type { UserLimitName } from '../../../base/access/userLimits.ts';
 import { isOfTeam } from '../../api/declared.ts';
 import { UNLIMITED } from '../../api/topicSettings.ts';
 import type { UserJudgement } from '../../api/userReasons.ts';
-import { userNameOf } from '../../api/walrusUser.ts';
+import { passwordKeyOf, userNameOf } from '../../api/walrusUser.ts';
 import type { WalrusUser, WalrusUserStatus } from '../../api/walrusUser.ts';
 import { readyCondition } from '../readyCondition.ts';
 
@@ -192,10 +192,24 @@ function byAge(a: WalrusUser, b: WalrusUser): number {
   return rankOf(a) < rankOf(b) ? -1 : 1;
 }
 
+/** No Secret has this key. */
+export const UNKNOWN_KEY = '';
+
+/**
+ * The key from which the password was last set. Operators up to 0.8.0 did not record it: it is that
+ * of the spec which they saw last, so that an upgrade resets no password.
+ */
+export function appliedKeyOf(user: WalrusUser): string {
+  const { metadata, spec, status } = user;
+  const isSeen = spec.password === undefined || status?.observedGeneration === metadata.generation;
+  return status?.passwordKey ?? (isSeen ? passwordKeyOf(user) : UNKNOWN_KEY);
+}
+
 /** What is known of a user after a pass. Absent: as before. */
 export interface UserFacts {
   readonly secretName?: string;
   readonly passwordVersion?: string;
+  readonly passwordKey?: string;
   /** What the cluster has now. */
   readonly found?: FoundUser;
 }
@@ -207,11 +221,12 @@ export function userStatusOf(
 ): WalrusUserStatus {
   const { secretName = user.status?.secretName } = facts;
   const { passwordVersion = user.status?.passwordVersion } = facts;
+  const { passwordKey = appliedKeyOf(user) } = facts;
   return {
     observedGeneration: user.metadata.generation,
     userName: userNameOf(user),
     ...(secretName === undefined ? {} : { secretName }),
-    ...(passwordVersion === undefined ? {} : { passwordVersion }),
+    ...(passwordVersion === undefined ? {} : { passwordVersion, passwordKey }),
     ...appliedOf(user, facts.found),
     conditions: [readyCondition(user, judgement, nowMs)],
   };
