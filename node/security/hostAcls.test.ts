@@ -73,7 +73,7 @@ test('hosts and client ids are rejected while an earlier release may run', async
   expect(old.metadata.rules.size).toBe(0);
 });
 
-test("dead letters keep the first worker's host for as long as it may read", async () => {
+test("dead letters keep the first worker's host for as long as it may read and write", async () => {
   const http = await new HttpCluster('on').start();
   http.allow('ann', [
     READ,
@@ -93,4 +93,6 @@ test("dead letters keep the first worker's host for as long as it may read", asy
   expect(await configureFrom('10.0.0.2')).toBe('10.0.0.1');
   http.metadata.addRule({ ...RULE, effect: 'deny', host: '10.0.0.1' });
   expect(await configureFrom('10.0.0.2')).toBe('10.0.0.2');
+  http.metadata.addRule({ ...RULE, ...onTopic('Write', 'dead'), effect: 'deny', host: '10.0.0.2' });
+  expect(await configureFrom('10.0.0.3')).toBe('10.0.0.3');
 });

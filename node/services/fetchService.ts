@@ -40,8 +40,12 @@ export class FetchService extends Service {
     };
     let results: readonly FetchResult[];
     try {
-      this.guard.authorize(principal, 'Fetch', onTopics('Read', request.partitions));
+      const needs = onTopics('Read', request.partitions);
+      this.guard.authorize(principal, 'Fetch', needs);
+      const isValid = this.guard.validity(principal);
       ({ results } = await this.backend.fetcher.fetch(spec, reservation));
+      // A long poll may outlast the right to read.
+      if (!isValid()) this.guard.authorize(principal, 'Fetch', needs);
     } catch (error) {
       this.#countFailed(request.partitions);
       throw error;
@@ -58,9 +62,10 @@ export class FetchService extends Service {
     request: WantedRecords,
     reservation: Reservation,
   ): Promise<readonly FetchResult[]> {
-    const denials = request.partitions.map(({ topic }) =>
-      this.guard.denial(principal, 'Fetch', [onTopic('Read', topic)]),
-    );
+    const denialOf = ({ topic }: PartitionName): WalrusError | null =>
+      this.guard.denial(principal, 'Fetch', [onTopic('Read', topic)]);
+    const denials = request.partitions.map(denialOf);
+    const isValid = this.guard.validity(principal);
     const partitions = request.partitions.filter((_, index) => denials[index] === null);
     this.#countFailed(request.partitions.filter((_, index) => denials[index] !== null));
     // There is nothing to wait for if every partition is denied.
@@ -73,7 +78,11 @@ export class FetchService extends Service {
         if (!isWalrusError(error) || !error.retriable) throw error;
         return { results: partitions.map((): FetchResult => error) };
       });
-    const read = results.values();
+    // A long poll may outlast the right to read.
+    const allowed = isValid()
+      ? results
+      : partitions.map((each, at) => denialOf(each) ?? results[at]);
+    const read = allowed.values();
     return denials.map(
       (denial) =>
         denial ??

@@ -216,16 +216,21 @@ export class QueueAdminService extends Service {
     const isChanged = names.some(
       (name) => values.get(name) !== groupConfigOf(metadata, group, name),
     );
-    return this.#takeOver(principal, group, isChanged);
+    return this.#takeOver(principal, { group, topic }, isChanged);
   }
 
   /** Each worker repeats the configs when it starts, and may know only one of the topics. */
-  #takeOver(principal: Principal, group: string, isChanged: boolean): GroupConfigChange[] {
-    const needs = onTopics('Read', this.backend.router.metadata.shares.ofGroup(group));
+  #takeOver(
+    principal: Principal,
+    { group, topic }: { readonly group: string; readonly topic: string },
+    isChanged: boolean,
+  ): GroupConfigChange[] {
+    const consumed = this.backend.router.metadata.shares.ofGroup(group);
+    const needs = [onTopic('Write', topic), ...onTopics('Read', consumed)];
     if (isChanged) this.guard.authorize(principal, 'AlterGroupConfigs', needs);
     else if (!needs.every((need) => this.guard.permits(principal, need))) return [];
     if (!this.guard.isEnforced) return deadLetterUserChanges(null);
-    const { user, groups } = principal.caller;
+    const { user, groups, account } = principal.caller;
     // Workers on many hosts must not each rewrite the configs.
     const stored = deadLetterUserOf(this.backend.router.metadata, group);
     const known = !isChanged && stored?.user === user ? stored.host : undefined;
@@ -234,7 +239,12 @@ export class QueueAdminService extends Service {
     const host = isKept ? known : principal.caller.host;
     // A token may list thousands, which the metadata must not keep for each queue.
     const named = this.backend.router.metadata.rules.principals();
-    return deadLetterUserChanges({ user, host, groups: groups.filter((each) => named.has(each)) });
+    return deadLetterUserChanges({
+      user,
+      host,
+      groups: groups.filter((each) => named.has(each)),
+      hasPassword: account !== null,
+    });
   }
 
   /**

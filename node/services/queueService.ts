@@ -9,6 +9,7 @@ import type {
 } from '../../protocol/client/queues.ts';
 import { shareSettingsOf } from '../coordinators/groups/groupSettings.ts';
 import type { ReceiveSpec } from '../coordinators/shares/queueRouter.ts';
+import type { LockRequest } from '../coordinators/shares/localShares.ts';
 import type { Demand } from '../coordinators/shares/demand.ts';
 import type {
   SessionClaim,
@@ -21,6 +22,7 @@ import { asWalrusError } from '../log/append/appender.ts';
 import { partitionNotFound } from '../log/read/logReader.ts';
 import type { Reservation } from '../log/read/responseBudget.ts';
 import type { PartitionName } from '../log/router.ts';
+import type { Needs } from '../security/authorizer.ts';
 import { onGroup, onTopic } from '../security/guard.ts';
 import type { Principal } from '../security/principal.ts';
 import type { ShareName } from '../state/shares.ts';
@@ -53,11 +55,17 @@ export class QueueService extends Service {
     request: ReceiveSpec,
     reservation: Reservation,
   ): Promise<ReceiveResponse> {
-    this.guard.authorize(principal, 'Receive', [
-      onGroup('Read', request.group),
-      onTopic('Read', request.topic),
-    ]);
-    return await this.backend.queues.receive(request, reservation);
+    const needs = toReceive(request);
+    this.guard.authorize(principal, 'Receive', needs);
+    const isValid = this.guard.validity(principal);
+    const admitted: ReceiveSpec['admit'] = request.admit ?? ((attempt) => attempt());
+    // A long poll may outlast the right to read, so each attempt checks it.
+    const admit: ReceiveSpec['admit'] = (attempt) =>
+      admitted(async () => {
+        if (!isValid()) this.guard.authorize(principal, 'Receive', needs);
+        return await attempt();
+      });
+    return await this.backend.queues.receive({ ...request, admit }, reservation);
   }
 
   /** Resolves once the outcomes are durable. */
@@ -65,10 +73,7 @@ export class QueueService extends Service {
     principal: Principal,
     request: AcknowledgeRequest,
   ): Promise<AcknowledgeResponse> {
-    this.guard.authorize(principal, 'Acknowledge', [
-      onGroup('Read', request.group),
-      onTopic('Read', request.topic),
-    ]);
+    this.guard.authorize(principal, 'Acknowledge', toReceive(request));
     return await this.backend.queues.acknowledge(request);
   }
 
@@ -81,6 +86,7 @@ export class QueueService extends Service {
     const { group } = claim;
     this.guard.authorize(principal, 'Receive', [onGroup('Read', group)]);
     const { shares, shareSessions, router } = this.backend;
+    const isValid = this.guard.validity(principal);
     const session = shareSessions.enter(claim, reservation);
     if (typeof session === 'string') return session;
     const { lockId, close } = session;
@@ -103,7 +109,10 @@ export class QueueService extends Service {
         const failures = await this.#failuresOf(principal, names);
         const ready = names.filter((name) => !failures.has(name));
         const maxWaitMs = ready.length === names.length ? wanted.maxWaitMs : 0;
-        const results = await this.#acquire(ready, { ...wanted, maxWaitMs }, session, reservation);
+        const denialOf = (name: ShareName): WalrusError | null =>
+          isValid() ? null : this.guard.denial(principal, 'Receive', toReceive(name));
+        const request = { ...wanted, maxWaitMs, denialOf };
+        const results = await this.#acquire(ready, request, session, reservation);
         return names.map((name) => failures.get(name) ?? results.get(name));
       },
     };
@@ -112,7 +121,7 @@ export class QueueService extends Service {
   /** Locks only what the node has memory for. If no job fits, it waits for a grant and retries. */
   async #acquire(
     names: readonly ShareName[],
-    wanted: Demand & { readonly maxWaitMs: number },
+    wanted: Pick<LockRequest, keyof Demand | 'maxWaitMs' | 'denialOf'>,
     { lockId, returns }: ShareSession,
     reservation: Reservation,
   ): Promise<ReadonlyMap<ShareName, ShareDelivery | WalrusError>> {
@@ -187,4 +196,8 @@ export class QueueService extends Service {
     await shareAdmin.start(name.group, name.topic, 'kafka');
     return null;
   }
+}
+
+function toReceive({ group, topic }: Pick<ShareName, 'group' | 'topic'>): Needs {
+  return [onGroup('Read', group), onTopic('Read', topic)];
 }

@@ -5,13 +5,21 @@ import type { Metadata } from '../../state/types.ts';
 
 /**
  * Stored with the configs, but neither shown nor settable: the user who set up dead letters while
- * ACLs were enforced. The nodes copy only records that this user may read.
+ * ACLs were enforced. The nodes write letters only where this user may write, and copy only records
+ * that it may read.
  */
 const DEAD_LETTER_USER = 'errors.deadletterqueue.user';
 /** Likewise: those of that user's groups that ACLs named then, one per line. */
 const DEAD_LETTER_GROUPS = 'errors.deadletterqueue.user.groups';
 /** Likewise: that user's IP address then. */
 const DEAD_LETTER_HOST = 'errors.deadletterqueue.user.host';
+/** Likewise: that user's name, if it had a password. Releases up to 0.8.0 leave it unchanged. */
+const DEAD_LETTER_ACCOUNT = 'errors.deadletterqueue.user.account';
+
+export interface DeadLetterUser extends Identity {
+  /** Its rights end when it is deleted, even if its ACLs stay. */
+  readonly hasPassword: boolean;
+}
 
 /** Returns the text of a config, or its default. */
 export function groupConfigOf(
@@ -34,7 +42,7 @@ export interface ShareSettings {
   readonly mayRenew: boolean;
   /** '' for none. */
   readonly deadLetterTopic: string;
-  readonly deadLetterUser: Identity | undefined;
+  readonly deadLetterUser: DeadLetterUser | undefined;
   readonly copiesRecord: boolean;
 }
 
@@ -57,21 +65,27 @@ export function shareSettingsOf(metadata: Metadata, group: string): ShareSetting
 }
 
 /** Returns for whom a group's dead letters are written. */
-export function deadLetterUserOf({ groupConfigs }: Metadata, group: string): Identity | undefined {
-  const [user, groups, host] = [DEAD_LETTER_USER, DEAD_LETTER_GROUPS, DEAD_LETTER_HOST].map(
+export function deadLetterUserOf(
+  { groupConfigs }: Metadata,
+  group: string,
+): DeadLetterUser | undefined {
+  const names = [DEAD_LETTER_USER, DEAD_LETTER_GROUPS, DEAD_LETTER_HOST, DEAD_LETTER_ACCOUNT];
+  const [user, groups, host, account] = names.map(
     (wanted) => groupConfigs.get(group)?.entries.find(({ name }) => name === wanted)?.value,
   );
-  return user === undefined ? undefined : { user, host, groups: groups?.split('\n') ?? [] };
+  if (user === undefined) return undefined;
+  return { user, host, groups: groups?.split('\n') ?? [], hasPassword: account === user };
 }
 
 /** Returns the changes that store for whom dead letters are written. */
 export function deadLetterUserChanges(
-  who: Identity | null,
+  who: DeadLetterUser | null,
 ): { name: string; value: string | null }[] {
   const groups = who?.groups.toSorted().join('\n') ?? '';
   return [
     { name: DEAD_LETTER_USER, value: who?.user ?? null },
     { name: DEAD_LETTER_GROUPS, value: groups === '' ? null : groups },
     { name: DEAD_LETTER_HOST, value: who?.host ?? null },
+    { name: DEAD_LETTER_ACCOUNT, value: who?.hasPassword === true ? who.user : null },
   ];
 }

@@ -1,6 +1,9 @@
 /** Dead letters under access control. */
-import { expect, test } from '@jest/globals';
+import { describe, expect, test } from '@jest/globals';
+import type { Client } from '../../../client/client.ts';
 import { headersOf } from '../../../client/consumer/consumedBatch.ts';
+import { redrive } from '../../../client/queue/redrive.ts';
+import { APIS } from '../../../protocol/client/apis.ts';
 import { DEAD_LETTER_HEADER } from '../../../protocol/deadLetter.ts';
 import { SecuredNode } from '../../testing/securedNode.ts';
 import { onGroup, onTopic } from '../../security/guard.ts';
@@ -45,4 +48,56 @@ test('dead letters show only what the user who set them up may read', async () =
   expect(await nextLetter()).toMatch(/^secret/);
   await node.wait(root().admin.deleteQueue('g'));
   expect(node.metadata.groupConfigs.size).toBe(0);
+});
+
+describe('once the user who set up dead letters', () => {
+  const NEEDS = [onGroup('AlterConfigs', 'g'), onTopic('Read', 'orders'), onTopic('Write', 'dead')];
+
+  async function open() {
+    const node = await new SecuredNode('on').start();
+    const root = () => node.library({ tls: true }, 'root');
+    await node.wait(root().admin.createTopic({ name: 'dead' }));
+    node.allow('ann', NEEDS);
+    const setUp = (client: Client) =>
+      node.wait(client.admin.alterQueue('g', { deadLetterTopic: 'dead' }));
+    await setUp(node.library({ user: 'ann', password: 'right' }));
+    const rejectJob = async () => {
+      const queue = await root().queue({ topic: 'orders', group: 'g' });
+      await queue.run((job) => {
+        job.reject('Bad job.');
+        void queue.close();
+      });
+    };
+    const produce = async () =>
+      (await root().producer({ topic: 'orders' })).deliver({ value: 'x' });
+    /** Fails the next job. @returns how many letters there are, and the reasons of listed jobs. */
+    const fail = async () => {
+      await node.wait(rejectJob());
+      await node.run(200);
+      const letterCount = await node.wait(root().admin.offsetAt('dead', 0, 'latest'));
+      const request = { group: 'g', skip: 0 };
+      const { records } = await node.wait(node.binary('root').call(APIS.ListFailed, request));
+      return { letterCount, listed: records.map(({ reason }) => reason) };
+    };
+    await node.wait(produce());
+    return { node, root, setUp, fail };
+  }
+
+  test('loses Write, jobs stay listed as failed, until it returns and they are redriven', async () => {
+    const { node, root, fail } = await open();
+    node.allow('ann', NEEDS.slice(0, -1));
+    expect(await fail()).toEqual({ letterCount: 0, listed: ['Bad job.'] });
+    node.allow('ann', NEEDS);
+    await node.wait(redrive(root(), 'g'));
+    expect(await fail()).toEqual({ letterCount: 1, listed: [] });
+  });
+
+  test('is deleted, its ACLs no longer count, until another user takes over', async () => {
+    const { node, root, setUp, fail } = await open();
+    await node.deleteUser('ann');
+    expect(await fail()).toEqual({ letterCount: 0, listed: ['Bad job.'] });
+    await setUp(root());
+    await node.wait(redrive(root(), 'g'));
+    expect(await fail()).toEqual({ letterCount: 1, listed: [] });
+  });
 });

@@ -1,7 +1,6 @@
 /** Writes dead letters. Their records stay pending until a quorum has them (Q3). */
 import { encodeUtf8 } from '../../../base/binary/bytes.ts';
 import { WalrusError, isWalrusError } from '../../../base/errors.ts';
-import type { Identity } from '../../../base/access/principals.ts';
 import { FRAME_LIMIT_BYTES_MAX } from '../../../base/net/frameLimit.ts';
 import { KIB } from '../../../base/units.ts';
 import { DEAD_LETTER_HEADER, DEAD_LETTER_PREFIX } from '../../../protocol/deadLetter.ts';
@@ -11,6 +10,7 @@ import type { Appender } from '../../log/append/appender.ts';
 import type { Authorizer } from '../../security/authorizer.ts';
 import type { ServerContext } from '../../server/serverContext.ts';
 import type { ShareName } from '../../state/shares.ts';
+import type { DeadLetterUser } from '../groups/groupSettings.ts';
 import { type ChunkRecord, batchesOf, recordsFrom } from './chunk.ts';
 import type { ShareLog } from './shareLog.ts';
 import type { HeldRange, ShareWindow } from './shareWindow.ts';
@@ -65,11 +65,12 @@ export class DeadLetters {
     this.#authorizer = authorizer;
   }
 
-  /** Whether the user who set up dead letters may see a topic's records in them. */
-  mayRead(who: Identity | undefined, topic: string): boolean {
-    if (who === undefined) return true;
+  /** Whether the user who set up dead letters may still read a queue's topic, or write theirs. */
+  permits(who: DeadLetterUser | undefined, operation: 'Read' | 'Write', topic: string): boolean {
+    if (who === undefined || !this.#authorizer.isEnforced) return true;
+    if (who.hasPassword && !this.#context.parts.metadata.state.users.has(who.user)) return false;
     const caller = { ...who, account: null, address: '', isEncrypted: true };
-    return this.#authorizer.permits(caller, { operation: 'Read', resource: 'topic', name: topic });
+    return this.#authorizer.permits(caller, { operation, resource: 'topic', name: topic });
   }
 
   /** @throws {WalrusError} if any letter may be missing from the topic. */

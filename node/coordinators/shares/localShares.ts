@@ -45,9 +45,11 @@ export interface ShareWait {
   readonly reservation?: Reservation;
 }
 
-interface LockRequest extends LockOwner, Demand, ShareWait {
+export interface LockRequest extends LockOwner, Demand, ShareWait {
   /** @returns what to call if the locks are reported as failed, since they may have been stored. */
   readonly onLocked: (name: ShareName, delivery: LockedDelivery) => () => void;
+  /** Why the client may no longer read a partition: a long poll can outlast that right. */
+  readonly denialOf?: (name: ShareName) => WalrusError | null;
 }
 
 interface LockResult {
@@ -128,7 +130,8 @@ export class LocalShares {
     const demand = new OpenDemand(request, reads, request.reservation?.memory);
     const results = new Map<ShareName, LockedDelivery | WalrusError>();
     const writes: Promise<unknown>[] = [];
-    const visit: Search['visit'] = (name, partition) => {
+    const visit: Search['visit'] = (name, opened) => {
+      const partition = request.denialOf?.(name) ?? opened;
       if (request.state === 'InSession' && !this.sessionIds.has(request.lockId)) return true;
       if (request.reservation?.hasClientLeft === true) return true;
       if (partition instanceof WalrusError) {

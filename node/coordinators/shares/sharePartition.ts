@@ -7,7 +7,7 @@ import { assert, assertDefined } from '../../../base/assert.ts';
 import { supports } from '../../../base/cluster/features.ts';
 import { LogThrottle } from '../../../base/scheduling/logThrottle.ts';
 import { type Timer, sleep } from '../../../base/system/clock.ts';
-import type { Identity } from '../../../base/access/principals.ts';
+import { WalrusError } from '../../../base/errors.ts';
 import {
   ALONE_SUFFIX,
   type FailedAction,
@@ -22,7 +22,11 @@ import { RUNNING_JOBS_MS_MAX } from '../../state/lockHosts.ts';
 import { partitionRecord } from '../../state/queries.ts';
 import { type ShareName, type ShareProgress, keptIn, startOffsetOf } from '../../state/shares.ts';
 import type { Metadata } from '../../state/types.ts';
-import { shareSettingsOf } from '../groups/groupSettings.ts';
+import {
+  type DeadLetterUser,
+  type ShareSettings,
+  shareSettingsOf,
+} from '../groups/groupSettings.ts';
 import { batchesOf } from './chunk.ts';
 import { type DeadLetters, type DeadRecord, deadRecordsOf } from './deadLetters.ts';
 import { DeliveryDelay } from './deliveryDelay.ts';
@@ -381,9 +385,9 @@ export class SharePartition {
 
   /** Q3: dead records are stored as such, then appended, and only then settled. */
   async #writeDeadLetters(): Promise<void> {
-    const { context, deadLetters } = this.#services;
+    const { context } = this.#services;
     const rules = this.#rules();
-    const { deadLetterTopic: target, deadLetterUser, copiesRecord } = rules.settings;
+    const { deadLetterTopic: target, copiesRecord } = rules.settings;
     const start = this.#followRetention(rules);
     this.#isDeadLettering = true;
     const dead = deadRecordsOf(
@@ -394,13 +398,12 @@ export class SharePartition {
     this.#isDeadLettering = dead.length > 0;
     if (dead.length === 0) return;
     try {
-      if (target === '')
-        this.#warn('records of a queue without a dead-letter topic have failed', {});
-      else if (await this.store())
-        await deadLetters.append(this.name, target, this.#shownTo(deadLetterUser, dead));
+      let isKept = target === '';
+      if (isKept) this.#warn('records of a queue without a dead-letter topic have failed', {});
+      else if (await this.store()) isKept = !(await this.#appendLetters(rules.settings, dead));
       for (const each of dead) this.#window.edit(each.offset, each.offset + 1, () => null);
       if (supports(this.#metadata, 'failedRecords'))
-        this.#failures.add(dead, Math.floor(rules.wallMs), target === '');
+        this.#failures.add(dead, Math.floor(rules.wallMs), isKept);
       // Only one round's failures fit into a command.
       await this.store();
     } catch (error) {
@@ -412,9 +415,26 @@ export class SharePartition {
     else this.close();
   }
 
+  /** @returns false if their user may no longer write them. The records then stay listed as failed. */
+  async #appendLetters(
+    { deadLetterTopic: target, deadLetterUser }: ShareSettings,
+    dead: readonly DeadRecord[],
+  ): Promise<boolean> {
+    const { deadLetters } = this.#services;
+    if (deadLetters.permits(deadLetterUser, 'Write', target)) {
+      await deadLetters.append(this.name, target, this.#shownTo(deadLetterUser, dead));
+      return true;
+    }
+    const reason = `${String(deadLetterUser?.user)}, who set the dead-letter topic, may not write it`;
+    // Without a list of failed records, they wait.
+    if (!supports(this.#metadata, 'failedRecords')) throw new WalrusError('NOT_AUTHORIZED', reason);
+    this.#warn('failed records are kept without dead letters', { target, reason });
+    return false;
+  }
+
   /** Also withholds the workers' reasons, which may quote the records. */
-  #shownTo(who: Identity | undefined, dead: readonly DeadRecord[]): readonly DeadRecord[] {
-    if (this.#services.deadLetters.mayRead(who, this.name.topic)) return dead;
+  #shownTo(who: DeadLetterUser | undefined, dead: readonly DeadRecord[]): readonly DeadRecord[] {
+    if (this.#services.deadLetters.permits(who, 'Read', this.name.topic)) return dead;
     const reason = `The record is withheld: ${String(who?.user)}, who set the dead-letter topic, may not read it.`;
     this.#warn('dead letters lack their records', { reason });
     return dead.map((each) => ({ ...each, record: undefined, range: { ...each.range, reason } }));
