@@ -5,7 +5,7 @@
 import { isWalrusError } from '../base/errors.ts';
 import type { UpgradeStatus } from '../protocol/admin/types.ts';
 import { askAdmin, isUnknownRoute } from './adminPort.ts';
-import { mapAtOnce } from './atOnce.ts';
+import { mapAtOnce } from '../base/scheduling/atOnce.ts';
 
 const ASKED_AT_ONCE_MAX = 16;
 /** The feature level of release 0.1.0. Every later version knows at least the next one. */

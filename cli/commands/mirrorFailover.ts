@@ -9,7 +9,7 @@ import { offsetsText } from '../../base/cluster/mirrorTroubles.ts';
 import { MIRROR_SILENT_MS, isMirrored, offsetsAgeMs } from '../../base/cluster/mirrors.ts';
 import { offsetGapTradeOff } from '../../base/cluster/offsetGap.ts';
 import type { MirroredTopic } from '../../client/index.ts';
-import { mapAtOnce } from '../atOnce.ts';
+import { mapAtOnce } from '../../base/scheduling/atOnce.ts';
 import { isGiven } from '../command.ts';
 import type { CommandBody, CommandContext } from '../command.ts';
 import { DELETE_SOONER, copyRetentionOf, retentionLines } from '../mirror/copyRetention.ts';

@@ -1,7 +1,7 @@
 /** `walrus topic ...`. */
 import { WalrusError } from '../../client/index.ts';
 import type { TopicConfigUpdates, TopicConfigValues } from '../../client/index.ts';
-import { mapAtOnce } from '../atOnce.ts';
+import { mapAtOnce } from '../../base/scheduling/atOnce.ts';
 import type { CommandBody, Given } from '../command.ts';
 import { argumentOf, integerOf, isGiven } from '../command.ts';
 import { remoteLogText } from '../output/tieringText.ts';

@@ -4,7 +4,7 @@
  */
 import { firstEffects } from '../../base/cluster/sideEffects.ts';
 import type { Admin, StartPosition } from '../../client/index.ts';
-import { mapAtOnce } from '../atOnce.ts';
+import { mapAtOnce } from '../../base/scheduling/atOnce.ts';
 import type { CommandBody, CommandContext } from '../command.ts';
 import { argumentOf, integerOf, isGiven, textOf } from '../command.ts';
 import { confirmEffects, effectsOrDoubt } from '../destructive/confirm.ts';

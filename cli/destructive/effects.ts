@@ -4,7 +4,7 @@ import { isWalrusError } from '../../base/errors.ts';
 import { counted } from '../../base/text/counted.ts';
 import { quoted } from '../../base/text/quoting.ts';
 import type { Admin } from '../../client/index.ts';
-import { mapAtOnce } from '../atOnce.ts';
+import { mapAtOnce } from '../../base/scheduling/atOnce.ts';
 
 const REQUESTS_AT_ONCE_MAX = 16;
 

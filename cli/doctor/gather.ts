@@ -7,7 +7,7 @@ import { isWalrusError, messageOf } from '../../base/errors.ts';
 import type { Admin } from '../../client/index.ts';
 import type { ClusterStatus, NodeStatus, UpgradeStatus } from '../../protocol/admin/types.ts';
 import { askAdmin, askForTime } from '../adminPort.ts';
-import { mapAtOnce } from '../atOnce.ts';
+import { mapAtOnce } from '../../base/scheduling/atOnce.ts';
 import { findEarlierRelease } from '../earlierRelease.ts';
 import { isReachable } from '../reachable.ts';
 import type { Facts, NodeFacts } from '../../protocol/admin/doctor/facts.ts';

@@ -4,7 +4,7 @@ import { withStalls } from '../../base/cluster/groupStalls.ts';
 import type { GroupFacts } from '../../protocol/admin/doctor/facts.ts';
 import type { GroupNames, GroupStatus } from '../../protocol/admin/types.ts';
 import { askAdmin } from '../adminPort.ts';
-import { mapAtOnce } from '../atOnce.ts';
+import { mapAtOnce } from '../../base/scheduling/atOnce.ts';
 
 const ASKED_AT_ONCE_MAX = 16;
 /** How many groups are looked at: each one asks the leaders of its partitions. */

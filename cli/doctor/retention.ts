@@ -1,7 +1,7 @@
 /** Finds the topics that only grow. */
 import { isWalrusError } from '../../base/errors.ts';
 import type { Admin } from '../../client/index.ts';
-import { mapAtOnce } from '../atOnce.ts';
+import { mapAtOnce } from '../../base/scheduling/atOnce.ts';
 
 const ASKED_AT_ONCE_MAX = 16;
 

@@ -4,7 +4,7 @@ import { isWalrusError } from '../../base/errors.ts';
 import type { Admin } from '../../client/index.ts';
 import type { FutureRecord, TimestampFacts } from '../../protocol/admin/doctor/facts.ts';
 import { AHEAD_MS_MAX } from '../../protocol/admin/doctor/findings/timestamps.ts';
-import { mapAtOnce } from '../atOnce.ts';
+import { mapAtOnce } from '../../base/scheduling/atOnce.ts';
 
 const ASKED_AT_ONCE_MAX = 16;
 

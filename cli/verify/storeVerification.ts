@@ -4,7 +4,7 @@ import { isWalrusError } from '../../base/errors.ts';
 import { sizeText } from '../../base/units.ts';
 import type { Admin } from '../../client/admin/admin.ts';
 import type { RemoteLogDescription } from '../../client/index.ts';
-import { mapAtOnce } from '../atOnce.ts';
+import { mapAtOnce } from '../../base/scheduling/atOnce.ts';
 import { explainedMessage } from '../output/output.ts';
 
 const PARTITIONS_AT_ONCE = 4;

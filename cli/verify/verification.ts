@@ -5,7 +5,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isWalrusError } from '../../client/index.ts';
 import type { Admin, SegmentDescription } from '../../client/index.ts';
-import { mapAtOnce } from '../atOnce.ts';
+import { mapAtOnce } from '../../base/scheduling/atOnce.ts';
 import { explainedMessage } from '../output/output.ts';
 
 /** How many nodes read at the same time. */
