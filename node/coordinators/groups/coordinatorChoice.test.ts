@@ -2,9 +2,11 @@ import { expect, test } from '@jest/globals';
 import { nodeId } from '../../../base/units.ts';
 import { KAFKA_ERROR } from '../../../protocol/kafka/errors.ts';
 import { createCoordinatorChooser } from './coordinatorChoice.ts';
-import { STABLE_NODES_MS, TOLERATED_COUNT } from './surplusGroups.ts';
 import { type Claim, GroupStage } from './testing/groupStage.ts';
 
+const SESSION_MS = 120_000;
+/** Longer than an empty group keeps its coordinator. */
+const SETTLE_MS = 70_000;
 const NAMES = Array.from({ length: 12_000 }, (_, at) => `service-${at}`);
 
 function chooseAll(featureLevel: number, length: number): number[] {
@@ -26,11 +28,11 @@ test('the choice at each feature level is frozen, so that releases agree', () =>
 });
 
 /** Starts groups of one member, each of which commits offset 1. */
-async function startGroups(stage: GroupStage, count: number, protocol?: string): Promise<Claim[]> {
+async function startGroups(stage: GroupStage, count: number): Promise<Claim[]> {
   const joins = [];
   for (const groupId of NAMES.slice(0, count)) {
     await turnTo(stage, { groupId });
-    joins.push(stage.join({}, { sessionTimeoutMs: 600_000, protocol }));
+    joins.push(stage.join({}, { sessionTimeoutMs: SESSION_MS }));
   }
   const members = await stage.wait(Promise.all(joins));
   for (const member of members) {
@@ -70,24 +72,21 @@ test('groups with members keep their coordinator when the feature level rises', 
   setLevel(7);
   const members = await startGroups(stage, 12);
   setLevel(8);
-  await stage.cluster.run(STABLE_NODES_MS + 10_000);
+  await stage.cluster.run(SETTLE_MS);
   expect(await checkGroups(stage, members)).toEqual(chooseAll(7, 3).slice(0, 12));
 });
 
-test.each([
-  ['passes its surplus on without a rebalance', 'range', 10 + TOLERATED_COUNT],
-  ['keeps those of kafkajs', 'RoundRobinAssigner', 30],
-])('a node with all 30 groups %s', async (_, protocol, keptCount) => {
+test('running groups stay on a node that has them all, and empty ones spread', async () => {
   const stage = new GroupStage();
   await stage.start();
   const drains = stage.cluster.machines.slice(1).map(({ parts }) => parts!.drain);
   for (const drain of drains) drain.begin();
   await stage.cluster.run(2000);
-  const members = await startGroups(stage, 30, protocol);
+  const members = await startGroups(stage, 30);
   for (const drain of drains) drain.end();
-  await stage.cluster.run(STABLE_NODES_MS / 2);
+  await stage.cluster.run(SETTLE_MS);
   expect(new Set(await checkGroups(stage, members))).toEqual(new Set([1]));
-  await stage.cluster.run(STABLE_NODES_MS);
-  expect((await checkGroups(stage, members)).filter((id) => id === 1)).toHaveLength(keptCount);
+  await stage.cluster.run(SESSION_MS + SETTLE_MS);
+  expect(new Set(await checkGroups(stage, await startGroups(stage, 30))).size).toBe(3);
   expect(stage.cluster.bugs).toEqual([]);
 });

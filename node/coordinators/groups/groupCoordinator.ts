@@ -25,7 +25,6 @@ import { OffsetCommitter, reasonOf } from './offsetCommitter.ts';
 import type { ServerContext } from '../../server/serverContext.ts';
 import { CoordinatedGroup } from './coordinatedGroup.ts';
 import { createCoordinatorChooser } from './coordinatorChoice.ts';
-import { SurplusGroups } from './surplusGroups.ts';
 import type { GroupExpiry } from './groupExpiry.ts';
 import { checkGroupLevel, commitCommandOf } from './groupLevel.ts';
 import { heartbeat, joinGroup, leaveGroup, syncGroup } from './classic/operations.ts';
@@ -66,14 +65,12 @@ export class GroupCoordinator {
   /** Groups that this node is taking over or releasing. */
   readonly #changing = new Map<string, Promise<void>>();
   readonly #memory = { usedBytes: 0 };
-  readonly #surplus: SurplusGroups;
   #timer: Timer | null = null;
   #sweepTimer: Timer | null = null;
   #isStopped = false;
 
   constructor(context: ServerContext, expiry: GroupExpiry) {
     this.#context = context;
-    this.#surplus = new SurplusGroups(context);
     const { metadata } = context.parts;
     this.#committer = new OffsetCommitter(metadata, expiry, (commits) =>
       commitCommandOf(metadata.state, commits),
@@ -372,7 +369,10 @@ export class GroupCoordinator {
     });
   }
 
-  /** Releases empty and surplus groups, and all if this node is draining or degraded. */
+  /**
+   * Releases empty groups, which the hash then places again, and all if this node is draining or
+   * degraded. A running group never moves for balance: some clients do not survive that.
+   */
   #pass(): void {
     const { clock } = this.#context;
     if (this.#isLeaving) this.#closeAll();
@@ -383,14 +383,12 @@ export class GroupCoordinator {
         this.#release(name).catch((error: unknown) => this.#reportIfBug(error));
       }
     }
-    for (const [name, successor] of this.#surplus.select(this.#groups))
-      this.#release(name, successor).catch((error: unknown) => this.#reportIfBug(error));
   }
 
-  /** Its members, and one that joins meanwhile, rediscover the coordinator. */
-  #release(name: string, successor: NodeId | null = null): Promise<void> {
+  /** A member that joins meanwhile rediscovers the coordinator. */
+  #release(name: string): Promise<void> {
     return this.#change(name, async () => {
-      await this.#setCoordinator(name, successor);
+      await this.#setCoordinator(name, null);
     });
   }
 

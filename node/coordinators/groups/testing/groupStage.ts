@@ -104,10 +104,10 @@ export class GroupStage {
 
   async join(
     member: Partial<Claim> = {},
-    { sessionTimeoutMs = SESSION_MS, protocol = 'range' } = {},
+    { sessionTimeoutMs = SESSION_MS } = {},
   ): Promise<Claim> {
     const claim = { ...this.outsider, ...member };
-    const protocols = [{ name: protocol, metadata: SUBSCRIPTION }];
+    const protocols = [{ name: 'range', metadata: SUBSCRIPTION }];
     const request = { ...claim, sessionTimeoutMs, protocolType: 'consumer', protocols };
     // Version 3 needs no second request for the member id.
     const joined = await this.send(JoinGroup, claim.groupInstanceId === null ? 3 : 9, request);
