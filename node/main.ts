@@ -255,6 +255,12 @@ class NodeProcess implements RunningNode, AdminNode {
     return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
   }
 
+  #adminApi(): AdminApi {
+    const settings = this.#settings;
+    const access = accessSetupOf(settings, this.#tls);
+    return new AdminApi(this, { ...setupOf(settings), shared: sharedSettingsOf(settings), access });
+  }
+
   /** Opens the ports, then starts the node behind them: one that joins must answer hellos. */
   async listen(): Promise<void> {
     const settings = this.#settings;
@@ -294,16 +300,7 @@ class NodeProcess implements RunningNode, AdminNode {
         routes: webRoutes(
           settings,
           () => (this.isRegistered ? this.#server?.http : null) ?? null,
-        ).use(
-          adminRoutes(
-            new AdminApi(this, {
-              ...setupOf(settings),
-              shared: sharedSettingsOf(settings),
-              access: accessSetupOf(settings, this.#tls),
-            }),
-            adminGate(adminGateOptionsOf(settings, this.#audit)),
-          ),
-        ),
+        ).use(adminRoutes(this.#adminApi(), adminGate(adminGateOptionsOf(settings, this.#audit)))),
         clientAddress: this.clientAddress,
         gate: this.#tls?.gates.http ?? null,
         connectionCountMax: httpConnectionCountMax(settings),
@@ -344,6 +341,7 @@ class NodeProcess implements RunningNode, AdminNode {
     this.#node = node;
     await node.start((parts) => {
       new LeaderAdmin(parts);
+      this.#adminApi().servePeers(parts);
       this.#server = new ClientServer(parts, {
         clock: this.#clock,
         logger: this.#logger,

@@ -7,7 +7,8 @@ import type { CommandBody, CommandContext } from '../command.ts';
 import { diagnose } from '../../protocol/admin/doctor/diagnose.ts';
 import type { Facts } from '../../protocol/admin/doctor/facts.ts';
 import type { Finding } from '../../protocol/admin/doctor/finding.ts';
-import { gatherFacts } from '../doctor/gather.ts';
+import { gatherFacts } from '../../protocol/admin/doctor/gather.ts';
+import { portSources } from '../doctor/portSources.ts';
 import { EXIT } from '../output/output.ts';
 import { survivalText } from '../../protocol/admin/doctor/survival.ts';
 import { UsageError } from '../parsing/usageError.ts';
@@ -71,9 +72,11 @@ export const doctor: CommandBody = {
 function factsOf(context: CommandContext, http: readonly string[]): Promise<Facts> {
   let connected: Admin | undefined;
   const admin = async (): Promise<Admin> => (connected = (await context.client()).admin);
+  const { clock } = systemWorld(context.tls);
+  const places = { addresses: context.addresses, http, admin };
   return despiteLeaderLoss(
-    systemWorld(context.tls).clock,
-    () => gatherFacts({ addresses: context.addresses, http, admin }),
+    clock,
+    async () => await gatherFacts(await portSources(places, clock)),
     async () => {
       const cluster = await connected?.describeCluster().catch(() => undefined);
       return cluster !== undefined && cluster.raft.leader === undefined;

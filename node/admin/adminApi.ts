@@ -41,6 +41,7 @@ import type { MarkDiskLostResponse } from '../../protocol/client/markDiskLost.ts
 import {
   CAN_RESTART,
   CLUSTER_STATUS,
+  NODE_STATUS,
   MOVE_LEADERSHIP,
   SET_VOTERS,
   UPGRADE,
@@ -130,6 +131,11 @@ export class AdminApi {
   constructor(node: AdminNode, setup?: NodeSetup) {
     this.#setup = setup;
     this.#node = node;
+  }
+
+  /** Tells other nodes the same as `node()` tells `doctor`, for their consoles. */
+  servePeers({ rpc }: NodeParts): void {
+    rpc.handle(NODE_STATUS, () => this.node());
   }
 
   node(): NodeStatus {

@@ -43,6 +43,7 @@ import type { PartitionPlacement } from './admin/placements.ts';
 import { placements } from './admin/placements.ts';
 import type { PartitionSelection } from './partitionSelection.ts';
 import { Service } from './service.ts';
+import type { RecordSources } from '../../protocol/admin/doctor/sources.ts';
 import { healthOf } from './admin/health.ts';
 import type { HealthReport } from './admin/health.ts';
 import type { ClusterLoad } from '../../protocol/client/describeLoad.ts';
@@ -59,7 +60,7 @@ export interface DescribableCluster {
   placements(topics: PartitionSelection): readonly PartitionPlacement[];
   describe(): DescribeClusterResponse;
   quorum(): Promise<Quorum>;
-  health(): Promise<HealthReport>;
+  health(records: RecordSources): Promise<HealthReport>;
   diskUsage(topics: PartitionSelection): Promise<DiskUsage>;
 }
 
@@ -83,7 +84,7 @@ export class ClusterService extends Service {
       },
       placements: (topics) => placements(this.backend, topics),
       describe: () => describe.cluster(principal.listener),
-      health: () => healthOf(context),
+      health: (records) => healthOf(context, records),
       quorum: () => nodes.quorum(),
       diskUsage: (topics) => diskUsage(this.backend, topics),
     };

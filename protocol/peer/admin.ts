@@ -5,7 +5,7 @@
  */
 import { bool, field, optional, struct, u64 } from '../../base/binary/fields.ts';
 import type { Field, ValueOf } from '../../base/binary/fields.ts';
-import type { ClusterStatus, UpgradeStatus, Verdict } from '../admin/types.ts';
+import type { ClusterStatus, NodeStatus, UpgradeStatus, Verdict } from '../admin/types.ts';
 import { INTERNAL_API_KEY_MIN } from '../client/apis.ts';
 import { NODE_ID, NOTHING, apiOf } from '../client/codec.ts';
 
@@ -31,6 +31,14 @@ export const CLUSTER_STATUS = apiOf({
   name: 'ClusterStatus',
   request: NOTHING,
   response: json<ClusterStatus>(),
+});
+
+/** NodeStatus, from release 0.9.0: what any node answers to `GET /node`. */
+export const NODE_STATUS = apiOf({
+  apiKey: INTERNAL_API_KEY_MIN + 240,
+  name: 'NodeStatus',
+  request: NOTHING,
+  response: json<NodeStatus>(),
 });
 
 /** CanRestart: whether a node may be restarted now. */

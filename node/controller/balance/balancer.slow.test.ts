@@ -61,7 +61,7 @@ function setUtilization(id: number, utilization: number): void {
 async function runDoctor(): Promise<string> {
   const { clock, parts } = cluster.machines[1]!;
   const { facts } = await cluster.settled(healthOf({ clock: clock!, parts: parts! }));
-  return JSON.stringify(diagnose({ ...facts, groups: null }));
+  return JSON.stringify(diagnose(facts));
 }
 
 test.each([

@@ -2,7 +2,7 @@ import { expect, jest, test } from '@jest/globals';
 import { APIS } from '../../../protocol/client/apis.ts';
 import { QueueCluster } from '../../testing/queueCluster.ts';
 import { keyedBatch } from '../../compaction/testing/keyedBatches.ts';
-import { orNull } from '../../services/admin/health.ts';
+import { orNull } from '../../../base/orNull.ts';
 import { BootAdmission } from '../../start/bootAdmission.ts';
 
 test('a start that is killed before it registers shares no lock id with the next one', async () => {

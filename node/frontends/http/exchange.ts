@@ -1,7 +1,6 @@
 /** What the HTTP front end needs from the outside. node/io implements it with express. */
 import type { LoginPolicy } from '../../../base/access/logins.ts';
 import type { Random } from '../../../base/system/random.ts';
-import type { NodeSetup } from '../../../protocol/admin/types.ts';
 import type { SignInIssuer } from '../../../protocol/http/access.ts';
 import type { RegisteredSchema } from '../../../protocol/http/records.ts';
 
@@ -37,8 +36,6 @@ export interface HttpApiOptions {
   /** Looks a schema up by its id; null without a registry. */
   readonly schemaOf: ((id: number) => Promise<RegisteredSchema>) | null;
   readonly signInIssuers?: readonly SignInIssuer[];
-  /** Of this node, so that the health findings advise the flags that it runs with. */
-  readonly setup?: NodeSetup;
   readonly enforcesAcls: boolean;
   /** What the client port demands holds here too: TLS, and in place of a certificate, a user. */
   readonly requiresPrivacy: boolean;

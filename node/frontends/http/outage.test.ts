@@ -1,6 +1,8 @@
 import { expect, test } from '@jest/globals';
+import type { NodeStatus } from '../../../protocol/admin/types.ts';
 import type { Cluster } from '../../../protocol/http/cluster.ts';
 import type { Segments, Topics } from '../../../protocol/http/topics.ts';
+import { NODE_STATUS } from '../../../protocol/peer/admin.ts';
 import { resolveConfig } from '../../config/config.ts';
 import { setupOf } from '../../start/nodeOptions.ts';
 import { HttpCluster } from '../../testing/httpCluster.ts';
@@ -57,7 +59,8 @@ test('the advice for a node that is down has the seeds of the cluster', async ()
     config: { metadataVoters: 3 },
   }).start();
   const argv = ['--seeds', 'a:6001,b:6001,c:6001'];
-  http.options.setup = setupOf(resolveConfig({ argv, env: {} }).settings);
+  const setup = setupOf(resolveConfig({ argv, env: {} }).settings);
+  http.cluster.machines[0]!.parts!.rpc.handle(NODE_STATUS, () => ({ setup }) as NodeStatus);
   await http.run(3000);
   http.cluster.crash(http.cluster.machines[2]!);
   await http.run(8000);

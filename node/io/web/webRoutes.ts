@@ -11,7 +11,6 @@ import type { HttpApiOptions } from '../../frontends/http/exchange.ts';
 import { failureOf, statusOf } from '../../frontends/http/failures.ts';
 import type { HttpApi } from '../../frontends/http/httpApi.ts';
 import { hostProblem, originProblem } from '../../frontends/http/sameOrigin.ts';
-import { setupOf } from '../../start/nodeOptions.ts';
 import { httpConnectionCountMax } from '../serverLimits.ts';
 import { basePathOf, exchangeOf } from './exchange.ts';
 import { TrustedProxies } from './proxies.ts';
@@ -38,7 +37,6 @@ export function httpApiOptionsOf(
     connectionCountMax: httpConnectionCountMax(settings),
     schemaOf: url === '' ? null : (id) => fetchSchema(url, authFile, id),
     signInIssuers: signInIssuersOf(settings.oidcIssuers),
-    setup: setupOf(settings),
     enforcesAcls: settings.accessControl === 'on',
     requiresPrivacy: settings.clientTls === 'required',
     requiresUser:

@@ -1,17 +1,20 @@
-/** Gathers what `walrus doctor` checks, from inside the cluster. A failure only omits facts. */
-import { isWalrusError } from '../../../base/errors.ts';
-import type { Facts, NodeFacts } from '../../../protocol/admin/doctor/facts.ts';
-import type { ClusterStatus, MemberStatus } from '../../../protocol/admin/types.ts';
+/** Reads the facts that `walrus doctor` checks from inside the cluster, for the console. */
+import { orNull } from '../../../base/orNull.ts';
+import type { Facts } from '../../../protocol/admin/doctor/facts.ts';
+import { gatherFacts } from '../../../protocol/admin/doctor/gather.ts';
+import type { KnownNode, Probe, RecordSources } from '../../../protocol/admin/doctor/sources.ts';
+import type { ClusterStatus } from '../../../protocol/admin/types.ts';
 import { APIS } from '../../../protocol/client/apis.ts';
 import { EMPTY } from '../../../protocol/client/codec.ts';
 import type { Api } from '../../../protocol/client/codec.ts';
 import type { NodeDescription } from '../../../protocol/client/describeNodes.ts';
-import { CLUSTER_STATUS, UPGRADE } from '../../../protocol/peer/admin.ts';
+import { CLUSTER_STATUS, NODE_STATUS, UPGRADE } from '../../../protocol/peer/admin.ts';
 import { EVENT_LOOP } from '../../../protocol/peer/eventLoop.ts';
 import { NODE_FACTS, REACHED_BOUNDS } from '../../../protocol/peer/nodeFacts.ts';
 import { clusterView } from '../../controller/clusterView.ts';
 import type { ServerContext } from '../../server/serverContext.ts';
 import { clusterStatusOf } from './clusterStatus.ts';
+import { checkUpgrade } from './upgradeStatus.ts';
 import { within } from '../../../base/scheduling/within.ts';
 
 const TIMEOUT_MS = 1500;
@@ -22,22 +25,17 @@ export interface HealthReport {
   readonly status: ClusterStatus;
   /** Empty without a metadata leader. */
   readonly usage: readonly NodeDescription[];
-  /** Groups and transactions have ACLs of their own. */
-  readonly facts: Omit<Facts, 'groups' | 'transactions'>;
+  readonly facts: Facts;
 }
 
-/** Turns an expected failure into null. */
-export async function orNull<Result>(result: Promise<Result>): Promise<Result | null> {
-  try {
-    return await result;
-  } catch (error) {
-    if (!isWalrusError(error)) throw error;
-    return null;
-  }
-}
-
-/** Asks the metadata leader and each node. Without a leader, uses what this node remembers. */
-export async function healthOf(context: HealthSources): Promise<HealthReport> {
+/**
+ * Asks the metadata leader and each node. Without a leader, uses what this node remembers.
+ * @param records - Groups, transactions and mirrors, which have ACLs of their own.
+ */
+export async function healthOf(
+  context: HealthSources,
+  records: RecordSources = {},
+): Promise<HealthReport> {
   const { parts } = context;
   const address = parts.metadata.leaderAddress;
   const ask = async <Request, Response>(
@@ -56,61 +54,37 @@ export async function healthOf(context: HealthSources): Promise<HealthReport> {
   ]);
   const status = fresh ?? clusterStatusOf(clusterView(parts, 'Memory'));
   const usage = described?.nodes ?? [];
-  const facts = {
-    addresses: [],
-    clientProblem: null,
-    httpProblem: null,
-    waiting: [],
-    leaderId: status.leader.nodeId,
-    isStatusFresh: status.leader.isFresh,
-    wantedVoters: status.metadataVoters,
-    nodes: await Promise.all(status.nodes.map((node) => probe(context, node, status))),
-    departures: usage.flatMap(({ nodeId, departure }) =>
-      departure === undefined
-        ? []
-        : { nodeId, copies: departure.openCopies + departure.copies, problem: departure.problem },
-    ),
-    segments: status.segments,
-    replication: status.replication,
-    tiering: status.tiering,
-    failureDomains: status.failureDomains,
-    limits: status.limits,
-    unmatchedPrincipals: status.unmatchedPrincipals,
-    principalAdvice: status.principalAdvice,
-    policyConflicts: status.policyConflicts,
-    tooBusyPartitions: status.tooBusyPartitions,
-    stalledLinks: status.stalledLinks,
-    blockedQueues: status.blockedQueues,
-    upgrade,
-  };
+  const facts = await gatherFacts({
+    clock: context.clock,
+    // An outage must show within one timeout, however many nodes are down.
+    concurrency: Infinity,
+    contact: { addresses: [], clientProblem: null, httpProblem: null, waiting: [] },
+    status,
+    records: { ...records, nodes: () => Promise.resolve(usage) },
+    probe: (node) => probe(context, node),
+    upgrade: () => Promise.resolve(upgrade && checkUpgrade(upgrade, parts.metadata.state, false)),
+  });
   return { status, usage, facts };
 }
 
-async function probe(
-  { clock, parts }: HealthSources,
-  node: MemberStatus,
-  { leader }: ClusterStatus,
-): Promise<NodeFacts> {
-  const [own, bounds, eventLoop] = await Promise.all([
-    orNull(parts.rpc.call(node.peerAddress, NODE_FACTS, null, TIMEOUT_MS)),
-    orNull(parts.rpc.call(node.peerAddress, REACHED_BOUNDS, null, TIMEOUT_MS)),
-    orNull(parts.rpc.call(node.peerAddress, EVENT_LOOP, null, TIMEOUT_MS)),
+async function probe({ clock, parts }: HealthSources, node: KnownNode): Promise<Probe> {
+  const ask = <Response>(api: Api<null, Response>): Promise<Response | null> =>
+    orNull(parts.rpc.call(node.peerAddress, api, null, TIMEOUT_MS));
+  const [clockAheadMs, own, bounds, eventLoop] = await Promise.all([
+    ask(NODE_FACTS).then((facts) => facts && facts.wallMs - clock.wallMs()),
+    parts.rpc.serves?.(NODE_STATUS) === true ? ask(NODE_STATUS) : null, // needs the admin API
+    // Releases up to 0.8.0 tell only these two parts of their status.
+    ask(REACHED_BOUNDS),
+    ask(EVENT_LOOP),
   ]);
-  // Unless the leader has just confirmed it, `node.isAlive` may date from before an outage.
-  const isHeard = leader.isFresh ? node.isAlive : own !== null;
-  const isAlive = leader.nodeId === null ? null : isHeard;
+  const earlier = {
+    ...(bounds && { reachedBounds: bounds.names }),
+    ...(eventLoop && { eventLoop }),
+  };
+  const hasAnswered = clockAheadMs !== null;
   return {
-    ...node,
-    isAlive,
-    isVoter: node.role === 'Voter',
-    status: leader.isFresh ? node : null,
     // Only a client can tell whether the advertised addresses work for it.
-    isReachable: isAlive === true || own !== null,
-    hasAnswered: own !== null,
-    isInOtherCluster: false,
-    isDiskReadOnly: null,
-    eventLoop,
-    reachedBounds: bounds?.names,
-    clockAheadMs: own === null ? null : own.wallMs - clock.wallMs(),
+    isReachable: node.status?.isAlive === true || hasAnswered,
+    answer: hasAnswered ? { own: own ?? earlier, isInOtherCluster: false, clockAheadMs } : null,
   };
 }

@@ -9,7 +9,7 @@ import { groupTypeOf } from '../../coordinators/groups/groupType.ts';
 import { backlogOf, sharesWithAdded } from '../../coordinators/shares/backlog.ts';
 import type { Metadata } from '../../state/types.ts';
 import type { Backend } from '../backend.ts';
-import { orNull } from './health.ts';
+import { orNull } from '../../../base/orNull.ts';
 
 /** How many groups are looked at without yielding to other work. */
 const SLICE_COUNT = 500;

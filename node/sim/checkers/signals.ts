@@ -107,7 +107,7 @@ async function wrongSignal(cluster: SimCluster): Promise<string | null> {
   const { status, facts } = await healthOf({ clock, parts });
   const gauges = await clusterCountsOf(parts, clock.wallMs());
   const truth = truthOf(cluster);
-  const findings = diagnose({ ...facts, groups: null }).map((one) => `${one.severity} ${one.what}`);
+  const findings = diagnose(facts).map((one) => `${one.severity} ${one.what}`);
   const says = (pattern: RegExp): boolean => findings.some((text) => pattern.test(text));
   const said = {
     status: countsIn(status.replication),

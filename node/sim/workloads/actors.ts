@@ -5,7 +5,7 @@ import { within } from '../../../base/scheduling/within.ts';
 import type { Api } from '../../../protocol/client/codec.ts';
 import { KAFKA_APIS } from '../../../protocol/kafka/messages/index.ts';
 import type { AnswerOf } from '../../../protocol/kafka/clientFrames.ts';
-import { orNull } from '../../services/admin/health.ts';
+import { orNull } from '../../../base/orNull.ts';
 import { type BankWorld, KafkaCaller } from '../bank/kafkaCaller.ts';
 import { SimBinaryClient } from '../simBinaryClient.ts';
 import { clientAddressOf } from '../simClients.ts';

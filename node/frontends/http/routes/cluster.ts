@@ -1,18 +1,14 @@
 /** The health and the traffic of the cluster. */
 import { diagnose } from '../../../../protocol/admin/doctor/diagnose.ts';
-import type { Facts } from '../../../../protocol/admin/doctor/facts.ts';
+import type { RecordSources } from '../../../../protocol/admin/doctor/sources.ts';
 import type { TieringStatus } from '../../../../protocol/admin/tiering.ts';
 import type { MemberStatus } from '../../../../protocol/admin/types.ts';
 import { CLUSTER, TRAFFIC } from '../../../../protocol/http/cluster.ts';
 import type { Cluster } from '../../../../protocol/http/cluster.ts';
 import { LOAD } from '../../../../protocol/http/load.ts';
-import { orNull } from '../../../services/admin/health.ts';
 import type { HealthReport } from '../../../services/admin/health.ts';
 import type { Call } from '../call.ts';
 import { route } from '../route.ts';
-import { describeFirst } from './groups.ts';
-import { withStalls } from '../../../../base/cluster/groupStalls.ts';
-import { within } from '../../../../base/scheduling/within.ts';
 
 const MOVE_COUNT_MAX = 100;
 /** Groups and transactions need leaders, and an outage must show without waiting for those. */
@@ -55,16 +51,8 @@ export const CLUSTER_ROUTES = {
 
 async function describeCluster(call: Call): Promise<Cluster> {
   const view = call.services.cluster.view(call.principal);
-  const reading = readerFacts(call);
-  const [health, hasRead] = await Promise.all([
-    view.health(),
-    within(call.services.context.clock, READER_FACTS_MS_MAX, reading),
-  ]);
+  const health = await view.health(recordSources(call));
   const { status, facts } = health;
-  const readers = hasRead ? await reading : { groups: null };
-  const nodes = facts.nodes.map((node) =>
-    node.nodeId === call.services.node.nodeId ? { ...node, setup: call.options.setup } : node,
-  );
   const moves = view
     .placements(null)
     .flatMap(({ topic, partition, move }) =>
@@ -75,7 +63,7 @@ async function describeCluster(call: Call): Promise<Cluster> {
     metadataLeader: status.leader.nodeId,
     topicCount: status.topics,
     partitionCount: status.segments.open + status.segments.recovering,
-    findings: diagnose({ ...facts, ...readers, nodes }),
+    findings: diagnose(facts),
     nodes: status.nodes.map((node) => nodeOf(node, health)),
     tiering: status.tiering === undefined ? null : tieringOf(status.tiering),
     moveCount: moves.length,
@@ -98,28 +86,21 @@ function tieringOf(status: TieringStatus): Cluster['tiering'] {
   };
 }
 
-async function readerFacts(
-  call: Call,
-): Promise<Pick<Facts, 'groups' | 'transactions' | 'mirrors'>> {
-  const { services, principal } = call;
-  const [listed, transactions, mirrors] = await Promise.all([
-    orNull(services.groups.list(principal)),
-    orNull(services.transactions.list(principal, 'all')),
-    orNull(services.mirrors.list(principal)),
-  ]);
-  const groups = await describeFirst(call, listed?.groups ?? []);
-  const nowMs = services.context.clock.wallMs();
+function recordSources({ services, principal }: Call): RecordSources {
   return {
-    mirrors,
-    groups: groups.flatMap(({ name, offsets, members }) =>
-      withStalls(offsets, members?.map(({ assignment }) => assignment) ?? []).map((each) => ({
-        group: name,
-        ...each,
-      })),
-    ),
-    transactions: (transactions ?? []).flatMap((each) =>
-      each.startedAtMs === null ? [] : { ...each, ageMs: nowMs - each.startedAtMs },
-    ),
+    timeoutMs: READER_FACTS_MS_MAX,
+    transactions: () => services.transactions.list(principal, 'all'),
+    mirrors: () => services.mirrors.list(principal),
+    groups: {
+      listGroups: async () => (await services.groups.list(principal)).groups,
+      async describeConsumerGroup(name) {
+        // Otherwise, the audit log would show denials of requests that nobody made.
+        if (services.access.operations(principal, 'group', name).length === 0)
+          return { offsets: [] };
+        const { positions, members } = await services.groups.describe(principal, name);
+        return { offsets: positions, members };
+      },
+    },
   };
 }
 

@@ -7,7 +7,7 @@ import { GROUP, GROUPS, RESET } from '../../../../protocol/http/groups.ts';
 import type { Group, Reset } from '../../../../protocol/http/groups.ts';
 import { boolean, count, object, optional, string } from '../../../../protocol/http/schema.ts';
 import type { ValueOf } from '../../../../protocol/http/schema.ts';
-import { orNull } from '../../../services/admin/health.ts';
+import { orNull } from '../../../../base/orNull.ts';
 import type { Call } from '../call.ts';
 import { GROUP_NAME, TOPIC_NAME, partitionsOf } from '../names.ts';
 import { POSITION, isOffset, resolve } from '../records/position.ts';
@@ -88,7 +88,7 @@ export const GROUP_ROUTES = {
 };
 
 /** Describes the first of some groups, as far as the principal may and the cluster can. */
-export function describeFirst(call: Call, names: readonly string[]): Promise<Group[]> {
+function describeFirst(call: Call, names: readonly string[]): Promise<Group[]> {
   return Promise.all(
     names.slice(0, DESCRIBED_COUNT_MAX).map(async (name) => {
       // Otherwise, the audit log would show denials of requests that nobody made.

@@ -12,7 +12,7 @@ import { CONFIG_CHANGES, type ConfigChanges } from '../../../../protocol/http/co
 import { count, integer, object, optional } from '../../../../protocol/http/schema.ts';
 import { CONFIGS, SEGMENTS, TOPIC, TOPICS } from '../../../../protocol/http/topics.ts';
 import type { Configs, Segments, Topic, Topics } from '../../../../protocol/http/topics.ts';
-import { orNull } from '../../../services/admin/health.ts';
+import { orNull } from '../../../../base/orNull.ts';
 import type { SegmentStatus } from '../../../services/topicView.ts';
 import { factorOf } from '../../../state/replicationFactor.ts';
 import { builtInOf, canonicalValue, invalidConfig } from '../../kafka/configs.ts';

@@ -13,7 +13,7 @@ import { KAFKA_ERROR } from '../../../../protocol/kafka/errors.ts';
 import { KAFKA_APIS } from '../../../../protocol/kafka/messages/index.ts';
 import { endOffsetOf, splitBatches } from '../../../../protocol/recordBatch.ts';
 import { keyedBatch } from '../../../compaction/testing/keyedBatches.ts';
-import { orNull } from '../../../services/admin/health.ts';
+import { orNull } from '../../../../base/orNull.ts';
 import { type BankWorld, KafkaCaller } from '../../bank/kafkaCaller.ts';
 import type { OriginalEntry } from '../../checkers/cut.ts';
 import { LOCAL_VALUE, MirrorChecker, type Replay } from '../../checkers/mirror.ts';

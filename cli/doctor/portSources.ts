@@ -1,17 +1,22 @@
-/**
- * Gathers the facts for `walrus doctor` from whatever answers: the client port of any node, and the
- * http ports. Each failure only leaves facts out.
- */
-import { parseAddress } from '../../base/net/address.ts';
+/** Reads the facts for `walrus doctor` from whatever answers: any node's client port, and the HTTP ports. */
 import { isWalrusError, messageOf } from '../../base/errors.ts';
+import { parseAddress } from '../../base/net/address.ts';
+import { mapAtOnce } from '../../base/scheduling/atOnce.ts';
+import type { Clock } from '../../base/system/clock.ts';
 import type { Admin } from '../../client/index.ts';
+import type { Facts, NodeFacts } from '../../protocol/admin/doctor/facts.ts';
+import { addressesOf } from '../../protocol/admin/doctor/gather.ts';
+import type {
+  FactSources,
+  KnownNode,
+  Probe,
+  RecordSources,
+} from '../../protocol/admin/doctor/sources.ts';
 import type { ClusterStatus, NodeStatus, UpgradeStatus } from '../../protocol/admin/types.ts';
 import { askAdmin, askForTime } from '../adminPort.ts';
-import { mapAtOnce } from '../../base/scheduling/atOnce.ts';
 import { findEarlierRelease } from '../earlierRelease.ts';
 import { isReachable } from '../reachable.ts';
-import type { Facts, NodeFacts } from '../../protocol/admin/doctor/facts.ts';
-import { adminByHttp, groupsOf } from './groups.ts';
+import { adminByHttp } from './groups.ts';
 import { countSegments } from './segmentCounts.ts';
 
 type ClusterDescription = Awaited<ReturnType<Admin['describeCluster']>>;
@@ -30,89 +35,41 @@ export interface Places {
   readonly admin: () => Promise<Admin>;
 }
 
-export async function gatherFacts(places: Places): Promise<Facts> {
+/** Finds the cluster. @returns how to ask it for the rest. */
+export async function portSources(places: Places, clock: Clock): Promise<FactSources> {
   const described = await attempt(async () => (await places.admin()).describeCluster());
   const cluster = described.value;
   const heard = await askNodes(httpAddressesOf(places, cluster), cluster?.clusterId ?? null);
   const { status } = heard;
-  const clusterId = clusterIdOf(cluster, status);
-  const nodes = await mapAtOnce(knownNodes(cluster, status), ASKED_AT_ONCE_MAX, (node) =>
-    lookAt(node, clusterId),
-  );
-  const leaderId = leaderOf(cluster, status);
-  const admin = cluster === null ? null : await places.admin();
-  // Without a leader, these requests would only wait for one.
-  const records =
-    leaderId === null ? { groups: null, departures: [] } : await askForRecords(admin, heard);
+  const clusterId = cluster?.clusterId ?? status?.clusterId ?? '';
   return {
-    addresses: places.addresses,
-    clientProblem: described.problem,
-    httpProblem: heard.problem,
-    statusProblem: heard.statusProblem,
-    leaderId,
-    ...factsIn(status),
-    nodes,
-    waiting: heard.waiting.filter(
-      ({ nodeId, waitReason }) =>
-        waitReason !== undefined || nodes.every((node) => node.nodeId !== nodeId),
-    ),
-    upgrade: heard.upgrade ?? (await upgradeFromRelease(nodes)),
-    segments: status?.segments ?? null,
-    ...records,
-    transactions: await transactionsOf(admin, leaderId),
-    mirrors: await mirrorsOf(admin, leaderId),
+    clock,
+    concurrency: ASKED_AT_ONCE_MAX,
+    contact: {
+      addresses: places.addresses,
+      clientProblem: described.problem,
+      httpProblem: heard.problem,
+      statusProblem: heard.statusProblem,
+      waiting: heard.waiting,
+    },
+    status,
+    fallback: cluster === null ? undefined : membersOf(cluster),
+    records:
+      cluster === null
+        ? { groups: adminByHttp(heard.httpAddress) }
+        : recordsOf(await places.admin()),
+    probe: (node) => probe(node, clusterId),
+    upgrade: async (nodes) => heard.upgrade ?? (await upgradeFromRelease(nodes)),
   };
 }
 
-async function mirrorsOf(
-  admin: Admin | null,
-  leaderId: number | null,
-): Promise<Required<Facts>['mirrors']> {
-  if (admin === null || leaderId === null) return null;
-  return (await attempt(() => admin.listMirrors())).value;
-}
-
-async function transactionsOf(
-  admin: Admin | null,
-  leaderId: number | null,
-): Promise<NonNullable<Facts['transactions']>> {
-  if (admin === null || leaderId === null) return [];
-  const { value } = await attempt(() => admin.listTransactions());
-  const nowMs = Date.now();
-  return (value ?? []).map((each) => ({ ...each, ageMs: nowMs - (each.startedAtMs ?? nowMs) }));
-}
-
-function factsIn(
-  status: ClusterStatus | null,
-): Pick<
-  Facts,
-  | 'wantedVoters'
-  | 'failureDomains'
-  | 'tiering'
-  | 'replication'
-  | 'limits'
-  | 'policyConflicts'
-  | 'blockedQueues'
-  | 'stalledLinks'
-  | 'tooBusyPartitions'
-  | 'unmatchedPrincipals'
-  | 'principalAdvice'
-  | 'isStatusFresh'
-> {
-  if (status === null) return { wantedVoters: null };
+function recordsOf(admin: Admin): RecordSources {
   return {
-    wantedVoters: status.metadataVoters,
-    failureDomains: status.failureDomains,
-    replication: status.replication,
-    tiering: status.tiering,
-    isStatusFresh: status.leader.isFresh,
-    limits: status.limits,
-    unmatchedPrincipals: status.unmatchedPrincipals,
-    principalAdvice: status.principalAdvice,
-    policyConflicts: status.policyConflicts,
-    tooBusyPartitions: status.tooBusyPartitions,
-    stalledLinks: status.stalledLinks,
-    blockedQueues: status.blockedQueues,
+    groups: admin,
+    transactions: () => admin.listTransactions(),
+    mirrors: () => admin.listMirrors(),
+    nodes: async () => (await admin.describeNodes()).nodes,
+    segments: () => countSegments(admin),
   };
 }
 
@@ -122,29 +79,6 @@ async function upgradeFromRelease(nodes: readonly NodeFacts[]): Promise<UpgradeS
     nodes.map((node) => ({ ...node, isAlive: node.hasAnswered })),
   );
   return earlier?.hasUpgradeBegun === true ? earlier.status : null;
-}
-
-/** '' if nobody names it. */
-function clusterIdOf(cluster: ClusterDescription | null, status: ClusterStatus | null): string {
-  return cluster?.clusterId ?? status?.clusterId ?? '';
-}
-
-function leaderOf(cluster: ClusterDescription | null, status: ClusterStatus | null): number | null {
-  return status?.leader.nodeId ?? cluster?.raft.leader ?? null;
-}
-
-/** @param admin - null if no client port answers. */
-async function askForRecords(
-  admin: Admin | null,
-  { status, httpAddress }: Heard,
-): Promise<Pick<Facts, 'segments' | 'groups' | 'departures'>> {
-  const groups = await attempt(() => groupsOf(admin ?? adminByHttp(httpAddress)));
-  const departures = admin === null ? [] : await departuresOf(admin);
-  if (status !== null || admin === null) {
-    return { segments: status?.segments ?? null, groups: groups.value, departures };
-  }
-  const segments = await attempt(() => countSegments(admin));
-  return { segments: segments.value, groups: groups.value, departures };
 }
 
 type Attempt<T> =
@@ -236,43 +170,16 @@ function statusProblemOf(answers: readonly Pick<Heard, 'status' | 'problem'>[]):
   );
 }
 
-type KnownNode = Omit<
-  NodeFacts,
-  'isReachable' | 'hasAnswered' | 'isInOtherCluster' | 'isDiskReadOnly' | 'clockAheadMs'
->;
-
-/** The nodes as the metadata leader sees them, or else as the node that has answered does. */
-function knownNodes(
-  cluster: ClusterDescription | null,
-  status: ClusterStatus | null,
-): readonly KnownNode[] {
-  if (status !== null) {
-    const { isFresh, nodeId: leader } = status.leader;
-    return status.nodes.map((node) => ({
+function membersOf({ nodes, raft }: ClusterDescription): FactSources['fallback'] {
+  return {
+    leaderId: raft.leader ?? null,
+    nodes: nodes.map((node) => ({
       ...addressesOf(node),
-      isAlive: leader === null ? null : node.isAlive,
-      isVoter: node.role === 'Voter',
-      status: isFresh ? node : null,
-    }));
-  }
-  if (cluster === null) return [];
-  const { voters, leader } = cluster.raft;
-  return cluster.nodes.map((node) => ({
-    ...addressesOf(node),
-    isAlive: leader === undefined ? null : node.isAlive,
-    isVoter: voters.some(({ nodeId }) => nodeId === node.nodeId),
-    status: null,
-  }));
-}
-
-type Addresses = Pick<
-  NodeFacts,
-  'nodeId' | 'peerAddress' | 'clientAddress' | 'httpAddress' | 'version'
->;
-
-function addressesOf(node: Addresses): Addresses {
-  const { nodeId, peerAddress, clientAddress, httpAddress, version } = node;
-  return { nodeId, peerAddress, clientAddress, httpAddress, version };
+      isAlive: raft.leader === undefined ? null : node.isAlive,
+      isVoter: raft.voters.some(({ nodeId }) => nodeId === node.nodeId),
+      status: null,
+    })),
+  };
 }
 
 function timeoutFor({ isAlive, status }: KnownNode): { signal?: AbortSignal } {
@@ -281,7 +188,7 @@ function timeoutFor({ isAlive, status }: KnownNode): { signal?: AbortSignal } {
 }
 
 /** Looks at a node from here. */
-async function lookAt(node: KnownNode, clusterId: string): Promise<NodeFacts> {
+async function probe(node: KnownNode, clusterId: string): Promise<Probe> {
   const startMs = Date.now();
   const [isOpen, { value }] = await Promise.all([
     isReachable(node.clientAddress, timeoutFor(node)),
@@ -289,35 +196,12 @@ async function lookAt(node: KnownNode, clusterId: string): Promise<NodeFacts> {
   ]);
   const own = value?.answer as NodeStatus | undefined;
   // At an address that several hosts have, such as 127.0.0.1, another node may answer.
-  if (value === null || own?.nodeId !== node.nodeId) {
-    return {
-      ...node,
-      isReachable: isOpen,
-      hasAnswered: false,
-      isInOtherCluster: false,
-      isDiskReadOnly: null,
-      clockAheadMs: null,
-    };
-  }
+  if (value === null || own?.nodeId !== node.nodeId) return { isReachable: isOpen, answer: null };
   const aheadMs = value.wallMs - (startMs + Date.now()) / 2;
-  return {
-    ...node,
-    isReachable: isOpen,
-    hasAnswered: true,
+  const answer = {
+    own,
     isInOtherCluster: own.clusterId !== '' && own.clusterId !== clusterId,
-    isDiskReadOnly: own.isDiskReadOnly,
-    setup: own.setup,
-    eventLoop: own.eventLoop,
-    reachedBounds: own.reachedBounds,
     clockAheadMs: Number.isNaN(aheadMs) ? null : aheadMs,
   };
-}
-
-async function departuresOf(admin: Admin): Promise<Facts['departures']> {
-  const { value } = await attempt(() => admin.describeNodes());
-  return (value?.nodes ?? []).flatMap(({ nodeId, departure }) => {
-    if (departure === undefined) return [];
-    const { openCopies, copies, problem } = departure;
-    return [{ nodeId, copies: openCopies + copies, problem }];
-  });
+  return { isReachable: isOpen, answer };
 }
