@@ -204,6 +204,28 @@ describe('partitions', () => {
     expect(positions.map(({ lag }) => lag)).toEqual([0, 0, 0, 0, 0, 0]);
   });
 
+  test('that an expelled member has lost get no commit from it', async () => {
+    const [one] = await start('one');
+    await untilShared([one!], [6]);
+    await write(5);
+    await untilAllRead([one!]);
+    one!.process.pause(); // before its next automatic commit
+    const two = new Program('two');
+    two.recordMs = 600_000; // so that it commits nothing
+    await cluster.run(10_000);
+    await wait(two.start());
+    await untilShared([two], [6]);
+    const committed = async (partitions: readonly number[]) =>
+      (await wait(writer.admin.listGroupOffsets(GROUP)))
+        .filter(({ partition, offset = 0 }) => partitions.includes(partition) && offset > 0)
+        .map(({ partition }) => partition);
+    expect(await committed(two.partitions)).toEqual([]);
+    one!.process.resume();
+    await cluster.run(10_000);
+    expect(two.partitions).toHaveLength(3);
+    expect(await committed(two.partitions)).toEqual([]);
+  });
+
   test('stay where they are when the coordinator dies', async () => {
     const programs = await start('one', 'two', 'three');
     await untilShared(programs, [2, 2, 2]);

@@ -7,11 +7,14 @@ import type { ApiName } from '../../protocol/client/apis.ts';
 import type { AnyRequest } from '../../protocol/client/frames.ts';
 import type { AnyKafkaApi } from '../../protocol/kafka/api.ts';
 import { KAFKA_ERROR } from '../../protocol/kafka/errors.ts';
+import type { KafkaApiName } from '../../protocol/kafka/messages/index.ts';
 import { startScram } from '../../protocol/scram.ts';
 import { TEXT_COMMANDS, parseTextCommand } from '../../protocol/text.ts';
 import type { SimBinaryClient } from '../sim/simBinaryClient.ts';
 import { SERVED } from '../frontends/kafka/handlers.ts';
 import { KAFKA_SAMPLES } from '../testing/kafkaSamples/index.ts';
+import type { KafkaSample } from '../testing/kafkaSamples/sample.ts';
+import { KAFKA_VARIANTS } from '../testing/kafkaSamples/variants.ts';
 import { ANN, MECHANISM, SecuredNode } from '../testing/securedNode.ts';
 import { needsOf } from '../testing/requiredAcls.ts';
 import { FAILURE_COUNT_MAX, FAILURE_PAUSE_MS } from './authenticator.ts';
@@ -45,7 +48,12 @@ const SAMPLES: { readonly [Name in ApiName]: Extract<AnyRequest, { name: Name }>
     topics: [{ topic: 'orders', partitionsCount: 1 }],
     reading: [],
   },
-  Heartbeat: { group: 'readers', memberId: '', generation: 0, positions: [] },
+  Heartbeat: {
+    group: 'readers',
+    memberId: '',
+    generation: 0,
+    positions: [{ ...TOPIC, offset: offset(0) }],
+  },
   LeaveGroup: { group: 'readers', memberId: '' },
   StableOffset: { topic: 'orders', partition: 0 },
   InitTransactions: { transactionalId: 'app', timeoutMs: 1000, producer: null },
@@ -130,6 +138,12 @@ const SAMPLES: { readonly [Name in ApiName]: Extract<AnyRequest, { name: Name }>
   AwaitTopic: { topic: 'orders', metadataEpoch: 0, maxWaitMs: 0 },
 };
 const CALLS = Object.entries(SAMPLES).map(([name, request]) => ({ name, request }) as AnyRequest);
+/** Other forms, which need other ACLs. */
+const VARIANTS: readonly AnyRequest[] = [
+  { name: 'AlterTopic', request: { name: 'orders', changes: {}, partitions: 1 } },
+  { name: 'AlterTopic', request: { name: undefined, changes: {} } },
+  { name: 'FetchPositions', request: { group: 'readers', partitions: [TOPIC] } },
+];
 const OPEN = [
   'Handshake',
   'Ping',
@@ -164,31 +178,49 @@ describe('with access control on', () => {
     stage = await new SecuredNode('on').start();
   });
 
-  test.each([...SERVED.values()])(
-    "Kafka's $name requires authorization",
-    async ({ name, api, versions }) => {
-      const sample = KAFKA_SAMPLES[name];
-      if (sample === undefined) throw new Error(`${name} needs a sample here`);
-      const { request, needs } = sample;
-      const ask = async (user?: string) =>
-        isRefused(
-          await stage.wait(
-            stage.kafka(user).call(api as AnyKafkaApi, sample.version ?? versions[0], request),
-          ),
-        );
-      const isOpen = needs.length === 0;
-      stage.allow('bob', needs);
-      expect([await ask(), await ask('ann')]).toEqual([!isOpen, !isOpen]);
-      stage.allow('ann', needs);
-      expect([await ask('ann'), await ask('root')]).toEqual([false, false]);
-    },
+  async function expectKafkaAcls(name: KafkaApiName, sample: KafkaSample): Promise<void> {
+    const { api, versions } = [...SERVED.values()].find((each) => each.name === name)!;
+    const { needs, version = versions[0] } = sample;
+    const isRejected = async (user?: string) => {
+      const prepared = sample.prepare && (await stage.wait(sample.prepare(stage.kafka('root'))));
+      const request = { ...sample.request, ...prepared };
+      return isRefused(
+        await stage.wait(stage.kafka(user).call(api as AnyKafkaApi, version, request)),
+      );
+    };
+    const isOpen = needs.length === 0;
+    stage.allow('bob', needs);
+    expect([await isRejected(), await isRejected('ann')]).toEqual([!isOpen, !isOpen]);
+    for (const missing of needs) {
+      stage.allowWithout('ann', needs, missing);
+      expect([missing, await isRejected('ann')]).toEqual([missing, true]);
+    }
+    stage.allow('ann', needs);
+    expect([await isRejected('ann'), await isRejected('root')]).toEqual([false, false]);
+  }
+
+  test.each([...SERVED.values()])("Kafka's $name requires each of its ACLs", async ({ name }) => {
+    const sample = KAFKA_SAMPLES[name];
+    if (sample === undefined) throw new Error(`${name} needs a sample here`);
+    await expectKafkaAcls(name, sample);
+  });
+
+  test.each(KAFKA_VARIANTS)("Kafka's $name $form requires each of its ACLs", (variant) =>
+    expectKafkaAcls(variant.name, variant),
   );
 
-  test.each(CALLS)('$name requires authorization', async (call) => {
+  test.each([...CALLS, ...VARIANTS])('$name requires each of its ACLs', async (call) => {
     const expected = OPEN.includes(call.name) ? 'served' : 'NOT_AUTHORIZED';
     stage.allow('bob', needsOf(call));
     expect(await stage.outcome(stage.binary(), call)).toBe(expected);
     expect(await stage.outcome(stage.binary('ann'), call)).toBe(expected);
+    for (const missing of needsOf(call)) {
+      stage.allowWithout('ann', needsOf(call), missing);
+      expect([missing, await stage.outcome(stage.binary('ann'), call)]).toEqual([
+        missing,
+        'NOT_AUTHORIZED',
+      ]);
+    }
     stage.allow('ann', needsOf(call));
     // Neither who has expired nor who cannot prove it is ann.
     const whoIsAnn = stage.binary();
@@ -203,13 +235,18 @@ describe('with access control on', () => {
     expect(await stage.outcome(stage.binary('root'), call)).toBe('served');
   });
 
-  test.each(TEXT_COMMANDS)('the text command %s requires authorization', async (word) => {
+  test.each(TEXT_COMMANDS)('the text command %s requires each of its ACLs', async (word) => {
     const rest = { METRICS: '', AUTH: ' ann right', PUT: ' orders x' }[word as string] ?? ' orders';
     const command = word + rest;
     const expected = word === 'AUTH' ? /^OK/ : /\(NOT_AUTHORIZED\)$/;
-    stage.allow('bob', needsOf(parseTextCommand(encodeUtf8(command))));
+    const needs = needsOf(parseTextCommand(encodeUtf8(command)));
+    for (const missing of needs) {
+      stage.allowWithout('ann', needs, missing);
+      expect(await stage.wait(stage.text('ann').ask(command))).toMatch(expected);
+    }
+    stage.allow('bob', needs);
     expect(await stage.wait(stage.text(null).ask(command))).toMatch(expected);
-    stage.allow('ann', needsOf(parseTextCommand(encodeUtf8(command))));
+    stage.allow('ann', needs);
     const expired = () => stage.wait(stage.text().ask(command));
     expect(await stage.withExpiredCertificate(expired)).toMatch(/it has expired \(TLS_FAILED\)$/);
     const ann = stage.text(null);

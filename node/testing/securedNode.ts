@@ -227,6 +227,15 @@ export class SecuredNode {
     return new Client(world, { addresses: [this.#address], ...options });
   }
 
+  /** What is needed and every other right on that type of resource, except one. */
+  allowWithout(principal: string, needs: readonly Access[], missing: Access): void {
+    this.allow(principal, needs);
+    const name = missing.name === '' ? '*' : missing.name;
+    const denial: AccessRule = { ...missing, name, principal, pattern: 'literal', effect: 'deny' };
+    this.metadata.addRule({ ...denial, name: '*', operation: 'All', effect: 'allow' });
+    this.metadata.addRule(denial);
+  }
+
   /** Exactly what is needed, and nothing else. */
   allow(principal: string, needs: readonly Access[]): void {
     for (const rule of [...this.metadata.rules]) this.metadata.removeRule(rule);

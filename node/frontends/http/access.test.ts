@@ -151,6 +151,8 @@ test('every route needs exactly its ACLs, and responds as documented', async () 
         403,
         401,
       ]);
+      http.allowWithout('ann', needs, missing);
+      expect([line, missing, await statusOf(line, body, ann)]).toEqual([line, missing, 403]);
     }
     http.allow('ann', needs);
     if (line.endsWith('/tail')) continue;

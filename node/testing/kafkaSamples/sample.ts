@@ -1,9 +1,12 @@
 /** A Kafka request, and the permissions that it needs. */
 import type { Access } from '../../../base/access/access.ts';
 import type { KafkaApiName } from '../../../protocol/kafka/messages/index.ts';
+import type { SimKafkaClient } from '../../sim/simKafkaClient.ts';
 
-interface KafkaSample {
+export interface KafkaSample {
   readonly request: object;
+  /** Runs first, as a super user. @returns further fields of the request. */
+  readonly prepare?: (client: SimKafkaClient) => Promise<object>;
   /** The first version whose response shows a denial. Default: the first that is served. */
   readonly version?: number;
   /** Empty: for everybody. */
@@ -11,6 +14,12 @@ interface KafkaSample {
 }
 
 export type KafkaSamples = { readonly [Name in KafkaApiName]?: KafkaSample };
+
+/** Other forms of requests, which need other permissions. */
+export type KafkaVariants = readonly (KafkaSample & {
+  readonly name: KafkaApiName;
+  readonly form: string;
+})[];
 
 /** An operation on the topic of the samples. */
 export function onOrders(operation: Access['operation']): readonly Access[] {

@@ -1,0 +1,42 @@
+/** Kafka requests whose permissions depend on what they name. */
+import { onCluster, onTransactionalId } from '../../security/guard.ts';
+import { onOrders, onReaders } from './sample.ts';
+import type { KafkaVariants } from './sample.ts';
+
+const AS_PAYER = onTransactionalId('Write', 'payer');
+const GROUP = { resources: [{ resourceType: 32, resourceName: 'readers' }] };
+const DEFAULTS = { resources: [{ resourceType: 4, resourceName: '' }] };
+const BATCH = { transactionalId: 'payer', topics: [{ name: 'orders', partitions: [0] }] };
+
+export const KAFKA_VARIANTS: KafkaVariants = [
+  {
+    name: 'InitProducerId',
+    form: 'with a transactional id',
+    request: { transactionalId: 'payer', transactionTimeoutMs: 1000 },
+    needs: [AS_PAYER],
+  },
+  {
+    name: 'FindCoordinator',
+    form: 'of a transactional id',
+    version: 1,
+    request: { key: 'payer', keyType: 1 },
+    needs: [onTransactionalId('Describe', 'payer')],
+  },
+  ...[false, true].map((verifyOnly) => ({
+    name: 'AddPartitionsToTxn' as const,
+    form: verifyOnly ? 'that only verifies' : 'of a broker',
+    version: 4,
+    request: { transactions: [{ ...BATCH, verifyOnly }] },
+    needs: [onCluster('Operate'), AS_PAYER, ...(verifyOnly ? [] : onOrders('Write'))],
+  })),
+  {
+    name: 'DescribeConfigs',
+    form: 'of a group',
+    request: GROUP,
+    needs: onReaders('DescribeConfigs'),
+  },
+  ...(['AlterConfigs', 'IncrementalAlterConfigs'] as const).flatMap((name) => [
+    { name, form: 'of a group', request: GROUP, needs: onReaders('AlterConfigs') },
+    { name, form: 'of the defaults', request: DEFAULTS, needs: [onCluster('AlterConfigs')] },
+  ]),
+];
