@@ -21,7 +21,10 @@ const FRAME_BYTES = frameBytes(makeBatch(BASE, BATCH).length);
 /** Of the largest class. */
 const BATCHES_PER_BLOCK = Math.floor((BLOCK_SPAN - BLOCK_DATA_START) / FRAME_BYTES);
 
-/** Batches in six blocks; times go up and down. */
+/** The sequence number of the first such block. */
+const FIRST_LARGE = 8;
+
+/** Batches in blocks of every class; times go up and down. */
 function filled(batchCount = 3 * BATCHES_PER_BLOCK): StorageWorld {
   const world = new StorageWorld(1, NO_FAULTS);
   world.create(1, BASE);
@@ -171,21 +174,21 @@ test('many readers of a log scan each block only once to find their offsets', ()
 describe('damage in blocks that the startup skipped', () => {
   test('of a batch is found when it is read, and costs the rest of its block', () => {
     const world = filled();
-    world.rot(1, 3, BLOCK_DATA_START + 50 * FRAME_BYTES + 12);
+    world.rot(1, FIRST_LARGE, BLOCK_DATA_START + 50 * FRAME_BYTES + 12);
     world.crash();
     const replica = world.replica(1);
     expect([replica.damage, world.engine.damaged()]).toEqual([null, []]);
     const failed = unread(world);
     expect([replica.damage?.code, world.engine.damaged()]).toEqual(['CORRUPT_SEGMENT', [1]]);
-    expect(failed[0]).toBe(headerOf(world, 3).startOffset + 2 * 50);
+    expect(failed[0]).toBe(headerOf(world, FIRST_LARGE).startOffset + 2 * 50);
     expect(failed).toHaveLength(BATCHES_PER_BLOCK - 50);
     expect(replica.soundTail().tail).toBe(failed[0]);
   });
 
   test('of the header of a block is found there, and costs that block', () => {
     const world = filled();
-    const { startOffset } = headerOf(world, 3);
-    world.rot(1, 3, 20);
+    const { startOffset } = headerOf(world, FIRST_LARGE);
+    world.rot(1, FIRST_LARGE, 20);
     world.crash();
     const failed = unread(world);
     expect([failed[0], failed.length]).toEqual([startOffset, BATCHES_PER_BLOCK]);

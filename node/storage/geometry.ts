@@ -56,25 +56,43 @@ export function blockBytes(blockClass: number): number {
   return BLOCK_CLASS_BYTES[blockClass] ?? (blockClass - CHUNK_CLASS + 1) * CHUNK_BYTES;
 }
 
-/**
- * Lowers the class of a copy's next block to at most half of what the copy has, as long as a block
- * still holds four such frames. A merged segment may keep its unused space for years.
- */
-export function tightClass(blockClass: number, heldBytes: number, frameBytes: number): number {
-  let tight = blockClass;
-  while (tight > 0 && blockBytes(tight) > heldBytes / 2 && blockBytes(tight - 1) >= 4 * frameBytes)
-    tight -= 1;
-  return tight;
+/** A replica's next block is at most this many times what it holds. Less takes more blocks. */
+const GROWTH_FACTOR = 2;
+/** That of a copy, since a merged segment may keep its unused space for years. */
+const COPY_GROWTH_FACTOR = 1 / 2;
+/** Smaller blocks would lose more at their ends than they save. */
+const FRAMES_PER_BLOCK_MIN = 4;
+
+interface GrowingReplica {
+  readonly blockCount: number;
+  readonly heldBytes: number;
+  readonly isCopy: boolean;
 }
 
-/** What a replica with so many bytes of batches takes on its disk, unless a batch is very large. */
+/** The class of a replica's next block, which must have `neededBytes` for its first frame. */
+export function nextBlockClass(replica: GrowingReplica, neededBytes: number): number {
+  const bytesMax = replica.heldBytes * (replica.isCopy ? COPY_GROWTH_FACTOR : GROWTH_FACTOR);
+  let blockClass = Math.min(replica.blockCount, CHUNK_CLASS);
+  while (
+    blockClass > 0 &&
+    blockBytes(blockClass) > bytesMax &&
+    blockBytes(blockClass - 1) >= FRAMES_PER_BLOCK_MIN * neededBytes
+  )
+    blockClass -= 1;
+  while (blockBytes(blockClass) < neededBytes) blockClass += 1;
+  return blockClass;
+}
+
+/** About what a replica with so many bytes of small batches takes on its disk. */
 export function replicaBytes(sizeBytes: number): number {
-  let total = 0;
-  for (let blockClass = 0; blockClass < CHUNK_CLASS; blockClass += 1) {
-    total += blockBytes(blockClass);
-    if (sizeBytes <= total) return total;
+  let heldBytes = 0;
+  for (let blockCount = 0; ; blockCount += 1) {
+    const blockClass = nextBlockClass({ blockCount, heldBytes, isCopy: false }, 0);
+    if (blockClass === CHUNK_CLASS)
+      return heldBytes + Math.ceil((sizeBytes - heldBytes) / CHUNK_BYTES) * CHUNK_BYTES;
+    heldBytes += blockBytes(blockClass);
+    if (sizeBytes <= heldBytes) return heldBytes;
   }
-  return total + Math.ceil((sizeBytes - total) / CHUNK_BYTES) * CHUNK_BYTES;
 }
 
 /** The place of a position in a replica's log. */

@@ -127,7 +127,7 @@ test('a group over 100 replicas takes one write and one sync, and its readers no
 test('new space is zeroed only after the journaled appends have paused', () => {
   const world = new JournalWorld(1, 4, { sizeBytes: MIB });
   const { allocator, prewriter } = world.engine.parts;
-  for (let count = 0; count < 200; count += 1) world.appendToAll();
+  for (let count = 0; count < 1000; count += 1) world.appendToAll();
   expect(allocator.freeChunkCount).toBeLessThan(prewriter.wantedCount);
   world.clock.run();
   expect(allocator.freeChunkCount).toBe(prewriter.wantedCount);

@@ -25,9 +25,9 @@ import {
   blockBytes,
   CHUNK_CLASS,
   LARGE_BLOCKS_FORMAT_VERSION,
+  nextBlockClass,
   placeOf,
   SPARSE_FORMAT_VERSION,
-  tightClass,
 } from './geometry.ts';
 import type { JournalEntry } from './journalRecord.ts';
 import type { ByteRange } from './pageLoader.ts';
@@ -245,9 +245,11 @@ export class ReplicaLog implements CommitMember {
   /** Takes a block of the next class or, on a full disk, any free one that is large enough. */
   #allocate(sizeBytes: number, isMarker: boolean): Pick<BlockRef, 'address' | 'blockClass'> {
     const { allocator } = this.#context;
-    let blockClass = Math.min(this.record.blocks.length, CHUNK_CLASS);
-    if (this.record.fenceEpoch > 0) blockClass = tightClass(blockClass, this.sizeBytes, sizeBytes);
-    while (blockBytes(blockClass) < sizeBytes) blockClass += 1;
+    const { blocks, fenceEpoch } = this.record;
+    const blockClass = nextBlockClass(
+      { blockCount: blocks.length, heldBytes: this.sizeBytes, isCopy: fenceEpoch > 0 },
+      sizeBytes,
+    );
     if (!isMarker)
       this.#context.checkReserve(this.record.segmentId as SegmentId, blockBytes(blockClass));
     try {

@@ -58,6 +58,7 @@ export class EmbeddedStore {
       warn: options.warn ?? ((message) => logger.log('warn', message)),
       nextTurn: () => new Promise((resolve) => clock.defer(resolve)),
       checkHealthy: () => files.checkHealthy(),
+      isSpaceShort: () => files.isSpaceShort(),
       checkWritable: () => this.#checkWritable(),
       admit: (bytes) => turns.admit(bytes),
       admitList: (bytes, accept) => turns.admitList(bytes, accept),

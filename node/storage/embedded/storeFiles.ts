@@ -35,6 +35,8 @@ import { TopicRecovery } from './topicRecovery.ts';
 const NODE_FILES = ['raft/boots', 'cluster-creator', 'cluster-awaited', 'cluster-restoring'];
 /** The share of a size limit for the catalog, its copy and its spare. */
 const METADATA_BYTES = 4 * MIB;
+/** About the most that the two segments of a nearly drained topic take. */
+const DRAINED_TOPIC_BYTES = 2 * MIB;
 const RESTORE_ADVICE = 'keep this directory, and open a backup instead';
 
 export interface OpenEmbeddedOptions {
@@ -65,6 +67,7 @@ export class StoreFiles implements CommitObserver {
   readonly ends: EndsFile;
   readonly isSynced: boolean;
   readonly retentionHold: RetentionHold;
+  readonly #arenaBytesMax: number;
   readonly #disk: StoreDisk;
   readonly #queue: StoreQueue;
   readonly #copy: CatalogCopy;
@@ -90,6 +93,7 @@ export class StoreFiles implements CommitObserver {
   private constructor(options: OpenEmbeddedOptions, disk: StoreDisk) {
     const { logger = SILENT, systemBootId } = options;
     this.isSynced = options.sync !== 'none';
+    this.#arenaBytesMax = (options.maxSizeBytes ?? Infinity) - METADATA_BYTES;
     this.#disk = disk;
     this.#queue = new StoreQueue(disk, options.clock);
     this.#superblockFile = disk.open(SUPERBLOCK_PATH);
@@ -127,16 +131,23 @@ export class StoreFiles implements CommitObserver {
   }
 
   #openEngine(options: OpenEmbeddedOptions, recovery: TopicRecovery): Engine {
-    const { logger = SILENT, maxSizeBytes = Infinity } = options;
+    const { logger = SILENT } = options;
     return openStorage({
       ...options,
       disk: this.#disk,
       queue: this.#queue,
       logger: withoutReplicas(logger),
       expected: { clusterId: EMBEDDED_CLUSTER_ID },
-      sharedDisk: { limitBytes: maxSizeBytes - METADATA_BYTES },
+      sharedDisk: { limitBytes: this.#arenaBytesMax },
       provenTails: (state) => recovery.provenTails(state),
     });
+  }
+
+  /** See `LogHost`. Half of the limit is always used freely, so idle topics slow no busy one. */
+  isSpaceShort(): boolean {
+    const { usedBytes } = this.engine.parts.allocator;
+    const wantedBytes = Math.min(usedBytes, this.directory.topics.size * DRAINED_TOPIC_BYTES);
+    return this.#arenaBytesMax - usedBytes < wantedBytes;
   }
 
   /** @throws {WalrusError} DISK_FAILED */

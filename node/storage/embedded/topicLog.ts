@@ -30,6 +30,8 @@ export interface LogHost extends SegmentsHost {
   readonly isSynced: boolean;
   readonly upkeep: Upkeep;
   readonly retentionHold: RetentionHold;
+  /** Whether the size limit leaves too little for each topic to fill a usual segment. */
+  isSpaceShort(): boolean;
 }
 
 export class TopicLog {
@@ -109,7 +111,8 @@ export class TopicLog {
 
   #isFull({ sizeBytes }: StoredReplica): boolean {
     const shareBytes = Math.min(SEGMENT_BYTES_MAX, this.sizeBytes / SEGMENTS_PER_TOPIC);
-    return sizeBytes >= Math.max(SEGMENT_BYTES_MIN, shareBytes);
+    // Deleted records keep their space until their segment ends, which adds up over many topics.
+    return sizeBytes >= shareBytes && (sizeBytes >= SEGMENT_BYTES_MIN || this.#host.isSpaceShort());
   }
 
   #roll(): void {
