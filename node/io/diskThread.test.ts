@@ -117,3 +117,21 @@ test.each([
   })`;
   expect(spawnSync(process.execPath, ['-e', program, root])).toMatchObject(end);
 });
+
+// Linux rejects a sync of /dev/null, which shows from outside that the sync was made.
+(process.platform === 'linux' ? test : test.skip).each([
+  ['alone', ['null'], 1],
+  ['first of several', ['null', 'plain'], 1],
+  ['last of several', ['plain', 'null'], 1],
+  ['after several rounds', ['null'], 9 * MIB],
+])('a commit ends only with the sync of each file: %s', async (name, files, sizeBytes) => {
+  const directory = path.join(root, name);
+  const own = new ThreadedDisk(directory).openQueue();
+  fs.symlinkSync('/dev/null', path.join(directory, 'null'));
+  fs.writeFileSync(path.join(directory, 'plain'), '');
+  const writes = files.map((file) => writeOf(file, new Uint8Array(sizeBytes), 0));
+  const result = await new Promise<CommitResult>((resolve) => own.commit(writes, files, resolve));
+  await own.close();
+  expect(result.doneCount).toBe(files.length);
+  expect(result.error?.message).toMatch(/^Cannot sync .*null: EINVAL/);
+});
