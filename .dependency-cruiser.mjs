@@ -75,10 +75,10 @@ export default {
     ),
     rule(
       'cli-uses-the-client',
-      'cli imports client and base, the entry and settings of the node, its lock of a folder and its offline tools, the entries of the operator, and what the admin API says.',
+      'cli imports client and base, the entry and settings of the node, its memory limit, its lock of a folder and its offline tools, the entries of the operator, and what the admin API says.',
       { path: '^cli/', pathNot: TESTS },
       {
-        path: '^protocol/(?!admin/)|^operator/(?!main\\.ts$|inspect/main\\.ts$)|^node/(?!main\\.ts$|config|io/(fileLock|stoppedNode|store/backups)\\.ts$)',
+        path: '^protocol/(?!admin/)|^operator/(?!main\\.ts$|inspect/main\\.ts$)|^node/(?!main\\.ts$|config|io/(containerMemory|fileLock|stoppedNode|store/backups)\\.ts$)',
       },
     ),
     rule(

@@ -2,7 +2,7 @@
 import process from 'node:process';
 import { WalrusError } from '../../base/errors.ts';
 import { commandFlags, resolveConfig } from '../../node/config/config.ts';
-import { toLimitBytes } from '../../node/config/memoryLimit.ts';
+import { memoryLimitBytes } from '../../node/io/containerMemory.ts';
 import { fileProblem, readUserText } from '../../client/io/userFile.ts';
 
 /** Returns the settings, with what is wrong with them. */
@@ -11,10 +11,9 @@ export async function readNodeConfig(
   env = process.env,
 ): Promise<ReturnType<typeof resolveConfig>> {
   const input = { argv, env };
-  const memoryLimitBytes = toLimitBytes(process.constrainedMemory());
   return resolveConfig({
     ...input,
-    memoryLimitBytes,
+    memoryLimitBytes: memoryLimitBytes(),
     ...(await fileOf(commandFlags(input).configPath)),
   });
 }

@@ -4,12 +4,8 @@ import v8 from 'node:v8';
 import vm from 'node:vm';
 import { BufferPool } from '../../base/binary/bufferPool.ts';
 import { MIB } from '../../base/units.ts';
-import {
-  type ProcessMemory,
-  lastingHeapBytes,
-  memoryShares,
-  toLimitBytes,
-} from '../config/memoryLimit.ts';
+import { lastingHeapBytes, memoryShares } from '../config/memoryLimit.ts';
+import { memoryLimitBytes } from './containerMemory.ts';
 
 /** The most free buffers that are kept for later batches and frames. */
 const FREE_BYTES_MAX = 32 * MIB;
@@ -19,16 +15,6 @@ const CHECK_INTERVAL_MS = 2;
  */
 const TIGHT_SHARE = 0.7;
 const GARBAGE_SHARE = 1 / 32;
-
-/** The memory limit of the container; Infinity if there is none. */
-export function memoryLimitBytes(): number {
-  return toLimitBytes(process.constrainedMemory());
-}
-
-/** Uses the resident size, because the container's own usage includes the page cache. */
-export function processMemory(): ProcessMemory {
-  return { limitBytes: memoryLimitBytes(), usedBytes: () => process.memoryUsage.rss() };
-}
 
 /** The heap that the limits of the metadata follow. */
 export function heapBytes(): number {

@@ -7,7 +7,7 @@ import {
   kafkaRequestBytesMax,
   memoryShares,
 } from '../config/memoryLimit.ts';
-import { memoryLimitBytes, processMemory } from './buffers.ts';
+import { memoryLimitBytes, processMemory } from './containerMemory.ts';
 
 const LIMITS_FILE = '/proc/self/limits';
 /** Assumed on systems without that file. */

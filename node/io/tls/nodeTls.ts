@@ -11,7 +11,7 @@ import type { NodeParts } from '../../start/nodeParts.ts';
 import type { TcpNetwork } from '../tcpNetwork.ts';
 import { certificateNamer } from './certificateUser.ts';
 import { memoryPressure } from '../../config/memoryLimit.ts';
-import { processMemory } from '../buffers.ts';
+import { processMemory } from '../containerMemory.ts';
 import { Certificates } from './certificates.ts';
 import { NodeHosts } from './nodeHosts.ts';
 import { PeerNetwork } from './peerNetwork.ts';
