@@ -8,6 +8,7 @@ import { connect, connectText } from '../../client/index.ts';
 import { TestIssuer } from '../../node/io/oidc/testing/testIssuer.ts';
 import { waitFor } from '../../scripts/tools/wait.ts';
 import { walrus } from '../cli/walrus.ts';
+import { logWith } from '../launcher/logs.ts';
 import { createNode } from '../launcher/nodeProcess.ts';
 
 const TEST_MS_MAX = 120_000;
@@ -127,9 +128,11 @@ test(
     expect(await statusOf({})).toBe(403);
     expect(await statusOf({ authorization: 'Bearer token' })).toBe(200);
 
-    const log = fs.readFileSync(auditFile, 'utf8');
-    expect(log).toMatch(/"event":"sign-in","user":"ann","outcome":"failed"/);
-    expect(log).toMatch(/"event":"refusal","user":"ann",.*"on":"Delete on topic orders"/);
+    const log = await logWith(
+      () => fs.readFileSync(auditFile, 'utf8'),
+      /"event":"sign-in","user":"ann","outcome":"failed"/,
+      /"event":"refusal","user":"ann",.*"on":"Delete on topic orders"/,
+    );
     expect(log).not.toMatch(/right|wrong/);
   },
   TEST_MS_MAX,

@@ -10,6 +10,7 @@ import { SeededRandom } from '../../base/system/random.ts';
 import { testInFull } from '../../base/testing/testInFull.ts';
 import { connect } from '../../client/index.ts';
 import { Cluster } from '../launcher/cluster.ts';
+import { logWith } from '../launcher/logs.ts';
 import type { NodeProcess } from '../launcher/nodeProcess.ts';
 import { readBack } from '../load/readBack.ts';
 import { rotArenas } from './rot.ts';
@@ -87,8 +88,7 @@ testInFull(
       (await metric(three, 'walrus_replicas{state="damaged"}')) === 0 &&
       (await cluster.segments([TOPIC]))?.lackingCount === 0;
     await waitFor('the copies are repaired', LIMIT_MS / 2, isRepaired);
-    expect(three.readLog()).toContain('A replica is damaged');
-    expect(three.readLog()).toContain('repaired a damaged replica');
+    await logWith(() => three.readLog(), 'A replica is damaged', 'repaired a damaged replica');
 
     // Alone it can read its own copies only.
     await Promise.all([one.kill(), two.kill()]);

@@ -4,6 +4,7 @@ import path from 'node:path';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { makeCertificate, writeCertificate } from '../../base/testing/certificates.ts';
 import { TestIssuer } from '../../node/io/oidc/testing/testIssuer.ts';
+import { logWith } from '../launcher/logs.ts';
 import { Site } from './testing/site.ts';
 
 const site = new Site();
@@ -63,7 +64,7 @@ test('an administrator manages users, ACLs and quotas, and is audited', async ()
   await site.act('Set quota', { User: 'ann', 'Consume (bytes/s)': '1048576' });
   await site.sees('1 MiB/s');
   await site.look('quotas');
-  expect(fs.readFileSync(auditFile(), 'utf8')).toMatch(/root.*PutUser.*user ann/);
+  await logWith(() => fs.readFileSync(auditFile(), 'utf8'), /root.*PutUser.*user ann/);
   await site.click('Sign out root');
   await site.sees('Sign in to Walrus');
 });

@@ -1,6 +1,7 @@
 /** A cluster under a company's policies (docs/kubernetes-policies.md), through an upgrade. */
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { makeCertificate } from '../../base/testing/certificates.ts';
+import { logWith } from '../launcher/logs.ts';
 import { RELEASES, isKnown } from '../upgrade/released.ts';
 import { runCrowd } from './httpCrowd.ts';
 import { loadReleasedImage } from './releasedImage.ts';
@@ -94,10 +95,11 @@ testOfHistory("a client with a certificate of the company's CA connects on port 
   const status = await sea.walrusInPod(['cluster', 'status', '--json', ...flags]);
   expect(status).toContain(`sea-web-2.${NAMESPACE}.svc:443`);
   await sea.walrusInPod(['topic', 'create', 'jobs', '--partitions', '3', ...flags]);
-  const logs = [1, 2, 3].map((id) =>
-    evaluate(`sea-${id}`, "fs.readFileSync('/audit/log', 'utf8')"),
+  const readAudit = (id: number) => evaluate(`sea-${id}`, "fs.readFileSync('/audit/log', 'utf8')");
+  await logWith(
+    async () => (await Promise.all([1, 2, 3].map(readAudit))).join(),
+    'certificate:shop',
   );
-  expect((await Promise.all(logs)).join()).toContain('certificate:shop');
 });
 
 testOfHistory(

@@ -10,6 +10,7 @@ import { freePorts } from '../../base/testing/ports.ts';
 import { run } from '../../scripts/tools/commands.ts';
 import { waitFor } from '../../scripts/tools/wait.ts';
 import { Site, WAIT_MS_MAX } from '../console/testing/site.ts';
+import { logWith } from '../launcher/logs.ts';
 import { WALRUS } from '../launcher/nodeProcess.ts';
 import { START_MS_MAX, installServers, startKeycloak, startNginx } from './servers.ts';
 
@@ -158,10 +159,12 @@ test("a person signs in across nodes, and sees only their group's topics", async
   expect(await page.locator('a.row').allInnerTexts()).toEqual(['payments-eu', 'payments-us']);
   expect(page.url()).toBe(`${tools()}/walrus/console/#/topics`);
   await site.look('topics-of-a-group');
-  for (const { httpAddress } of site.cluster.nodes)
-    expect(read('upstreams.log')).toContain(httpAddress);
-  expect(read('audit')).toMatch(/corp:ann@example.com.*127\.0\.0\.1/);
-  expect(read('audit')).not.toContain('127.0.0.2');
+  await logWith(
+    () => read('upstreams.log'),
+    ...site.cluster.nodes.map(({ httpAddress }) => httpAddress),
+  );
+  const audit = await logWith(() => read('audit'), /corp:ann@example.com.*127\.0\.0\.1/);
+  expect(audit).not.toContain('127.0.0.2');
   await page.reload();
   await Promise.all([
     page.waitForResponse((response) => response.ok() && response.url().endsWith('/revoke')),

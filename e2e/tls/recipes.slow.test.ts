@@ -8,6 +8,7 @@ import path from 'node:path';
 import { connectText } from '../../client/index.ts';
 import { waitFor } from '../../scripts/tools/wait.ts';
 import { walrus } from '../cli/walrus.ts';
+import { logWith } from '../launcher/logs.ts';
 import { createNode } from '../launcher/nodeProcess.ts';
 
 const TEST_MS_MAX = 120_000;
@@ -70,9 +71,11 @@ afterEach(async () => {
     expect(await askAs('alice')).toContain('The user alice is not authorized');
     expect(await askAs('root')).toContain('the client certificate was rejected');
 
-    const log = fs.readFileSync(at('audit.log'), 'utf8');
-    expect(log).toContain('"user":"alice","outcome":"done","what":"certificate"');
-    expect(log).toContain('"event":"sign-in","outcome":"failed","what":"certificate"');
+    await logWith(
+      () => fs.readFileSync(at('audit.log'), 'utf8'),
+      '"user":"alice","outcome":"done","what":"certificate"',
+      '"event":"sign-in","outcome":"failed","what":"certificate"',
+    );
     const metrics = await fetch(`http://127.0.0.1:${node.ports.http}/metrics`);
     expect(await metrics.text()).toMatch(/^walrus_tls_failures_total\{.*port="client".*\} 1$/m);
   },
