@@ -109,7 +109,7 @@ export class Consumer {
     const unwatch = log.watch(() => {
       const reason = log.ended ?? reader.ended;
       // Later, so that the program's listeners do not run in the middle of a change to the store.
-      if (reason) queueMicrotask(() => this.#stop.abort(reason));
+      if (reason) void Promise.resolve().then(() => this.#stop.abort(reason));
       if (reader.isOver(undefined) && !this.#isCommitting) closed.resolve(undefined);
     });
     signal?.addEventListener('abort', onAbort);
