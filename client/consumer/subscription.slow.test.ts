@@ -211,9 +211,8 @@ describe('partitions', () => {
     await untilAllRead([one!]);
     one!.process.pause(); // before its next automatic commit
     const two = new Program('two');
-    two.recordMs = 600_000; // so that it commits nothing
     await cluster.run(10_000);
-    await wait(two.start());
+    await wait(two.start({ autoCommit: false })); // so that every commit is the other's
     await untilShared([two], [6]);
     const committed = async (partitions: readonly number[]) =>
       (await wait(writer.admin.listGroupOffsets(GROUP)))
