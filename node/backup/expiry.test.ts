@@ -63,6 +63,20 @@ test('a requested backup and the last one of a deleted topic are not thinned', (
   ]);
 });
 
+test('a backup is thinned only in favour of a finished one', () => {
+  const all = backupsEvery(HOUR_MS, 3).map((each) => ({ ...each, isFinished: each.index < 30 }));
+  expect(survivors(all, 20 * DAY_MS, 30 * DAY_MS)).toEqual(all);
+});
+
+test('the only finished backup stays, however old', () => {
+  const all = backupsEvery(HOUR_MS, 2).map((each) => ({
+    ...each,
+    folders: [],
+    isFinished: each.index < 20,
+  }));
+  expect(survivors(all, DAY_MS, 1)).toEqual(all);
+});
+
 test('very frequent backups are thinned, not shortened', () => {
   const kept = survivors(backupsEvery(1000, 5200), 5200 * 1000, DAY_MS);
   expect([kept.length, kept[0]?.atMs, kept[2]!.atMs - kept[1]!.atMs]).toEqual([5000, 0, 15_000]);

@@ -87,6 +87,16 @@ describe('a removed ACL is revoked', () => {
     expect([world.userNames, world.rules]).toEqual([[], []]);
   });
 
+  test('with its object and quotas, while the others keep theirs', async () => {
+    const world = await TeamWorld.open();
+    const spec = { ...allow('Write Topic a'), limits: { connections: 5 } };
+    for (const place of [API, `${NAMESPACE}/other`]) await world.declare(USER_KIND, place, spec);
+    world.server.remove(USER_KIND, NAMESPACE, 'api');
+    await world.run(MINUTE_MS);
+    expect(world.rules).toEqual(['other Write a']);
+    expect(Object.fromEntries(world.access.limits)).toEqual({ api: {}, other: { connections: 5 } });
+  });
+
   test('with its object, among more ACLs than one request takes', async () => {
     const world = await TeamWorld.open();
     await world.declare(USER_KIND, API, allow('Write Topic a'));

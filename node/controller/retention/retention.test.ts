@@ -1,37 +1,11 @@
 import { describe, expect, test } from '@jest/globals';
 import { UNLIMITED } from '../../../base/configs/namedNumbers.ts';
 import type { TopicSettings } from '../../../base/configs/topicSettings.ts';
-import { offset, segmentId } from '../../../base/units.ts';
 import { settingsOf } from '../../state/queries.ts';
-import { TestCluster, close, createTopic, place, plan } from '../../state/testing/fixture.ts';
+import type { TestCluster } from '../../state/testing/fixture.ts';
+import { type Sealed, markUploaded, sealedLog } from '../../state/testing/sealedLog.ts';
+import { evictOldest } from '../../state/tiering/evictions.ts';
 import { EXPIRED_COUNT_MAX, nextExpiry } from './retention.ts';
-
-interface Sealed {
-  readonly atMs: number;
-  readonly sizeBytes?: number;
-  /** Default 100. */
-  readonly records?: number;
-}
-
-/** A topic with these sealed segments and an open one; created at 1000. */
-function world(settings: TopicSettings, sealed: readonly Sealed[]): TestCluster {
-  const cluster = new TestCluster(3);
-  const boots = [1, 2, 3].map((node) => ({ diskId: place(node).diskId, bootEpoch: 1 }));
-  cluster.ok({ type: 'RaiseFeatureLevel', level: 2, boots });
-  cluster.ok(createTopic('t', plan(1, 1, 2, 3)));
-  let end = 0;
-  sealed.forEach(({ atMs, sizeBytes, records = 100 }, index) => {
-    const id = index + 1;
-    const { ensemble, leader } = cluster.segment(id);
-    end += records;
-    const next = { ...plan(id + 1, 1, 2, 3), leader, ensemble };
-    cluster.ok(close(id, { endOffset: offset(end), replicas: ensemble, next, nowMs: atMs }));
-    if (sizeBytes === undefined) return;
-    cluster.ok({ type: 'NoteSizes', sizes: [{ segmentId: segmentId(id), sizeBytes }] });
-  });
-  cluster.ok({ type: 'AlterSettings', topic: null, changes: settings });
-  return cluster;
-}
 
 function dueIn({ state }: TestCluster, nowMs: number | null) {
   const topic = state.topics.get('t')!;
@@ -40,7 +14,7 @@ function dueIn({ state }: TestCluster, nowMs: number | null) {
 
 /** What is due: why, how many segments, and where the log begins then. */
 function due(settings: TopicSettings, sealed: readonly Sealed[], nowMs: number | null): unknown {
-  const expiry = dueIn(world(settings, sealed), nowMs);
+  const expiry = dueIn(sealedLog(settings, sealed), nowMs);
   return expiry && [expiry.reason, expiry.segmentCount, expiry.command.logStartOffset];
 }
 
@@ -95,7 +69,7 @@ describe('by size', () => {
   });
 
   test('age comes first, and its bytes are counted', () => {
-    const both = world({ retentionBytes: 1, retentionMs: 10_000 }, sealed);
+    const both = sealedLog({ retentionBytes: 1, retentionMs: 10_000 }, sealed);
     const first = dueIn(both, 12_000)!;
     expect(first).toMatchObject({ reason: 'age', segmentCount: 2, sizeBytes: 2000 });
     expect(dueIn(both.ok(first.command), 12_000)).toMatchObject({ reason: 'bytes' });
@@ -104,7 +78,7 @@ describe('by size', () => {
 
 test('expires many segments in batches, and ends although one is kept (ADR 0111)', () => {
   const count = 2 * EXPIRED_COUNT_MAX + 7;
-  const cluster = world(
+  const cluster = sealedLog(
     { retentionMs: 1000 },
     Array.from({ length: count }, () => ({ atMs: 2000 })),
   );
@@ -120,9 +94,57 @@ test('expires many segments in batches, and ends although one is kept (ADR 0111)
 
 test('empty segments do not stop it', () => {
   const empty = Array.from({ length: EXPIRED_COUNT_MAX + 1 }, () => ({ atMs: 2000, records: 0 }));
-  const cluster = world({ retentionMs: 1000 }, [{ atMs: 2000 }, ...empty, { atMs: 2000 }]);
+  const cluster = sealedLog({ retentionMs: 1000 }, [{ atMs: 2000 }, ...empty, { atMs: 2000 }]);
   for (let next = dueIn(cluster, 5000); next !== null; next = dueIn(cluster, 5000)) {
     cluster.ok(next.command);
   }
   expect(cluster.state.topics.get('t')!.partitions[0]!.logStartOffset).toBe(200);
+});
+
+describe('nothing expires', () => {
+  const expired = () => sealedLog({ retentionMs: 1000 }, [{ atMs: 2000 }]);
+
+  test('while retention is held', () => {
+    const cluster = expired();
+    const { state } = cluster;
+    expect(dueIn(cluster, 5000)).not.toBeNull();
+    state.tiering = { ...state.tiering, heldTopicIds: [state.topics.get('t')!.topicId] };
+    expect(dueIn(cluster, 5000)).toBeNull();
+  });
+
+  test('in a partition that is being mirrored', () => {
+    const cluster = expired();
+    Object.assign(cluster.state.partitionOf(cluster.segment(1)), { mirror: { cutoverAt: null } });
+    expect(dueIn(cluster, 5000)).toBeNull();
+  });
+});
+
+describe('in the object store', () => {
+  /** Three segments are evicted, and a fourth is not uploaded yet. */
+  function dueRemotely(settings: TopicSettings, nowMs: number | null, secondMs = 3000): unknown {
+    const sealed = [2000, secondMs, 4000, 50_000].map((atMs) => ({ atMs, sizeBytes: 1000 }));
+    const cluster = sealedLog(settings, sealed);
+    markUploaded(cluster, 3);
+    evictOldest(cluster.state, cluster.state.partitionOf(cluster.segment(1)), 3);
+    const expiry = dueIn(cluster, nowMs);
+    return expiry && [expiry.reason, expiry.command.logStartOffset];
+  }
+
+  test.each<[TopicSettings, number | null, unknown]>([
+    [{ retentionMs: 10_000 }, 11_999, null],
+    [{ retentionMs: 10_000 }, 12_000, ['age', 100]],
+    [{ retentionMs: 10_000 }, 14_000, ['age', 300]],
+    [{ retentionMs: 10_000 }, null, null],
+    [{}, 1e12, null],
+    [{ retentionBytes: 3001 }, null, null],
+    [{ retentionBytes: 3000 }, null, ['bytes', 100]],
+    [{ retentionBytes: 2000 }, null, ['bytes', 200]],
+  ])('%j at %p expires %j', (settings, nowMs, expected) => {
+    expect(dueRemotely(settings, nowMs)).toEqual(expected);
+  });
+
+  test('an old segment waits for a young one before it, but not for one from the future', () => {
+    expect(dueRemotely({ retentionMs: 10_000 }, 14_000, 9000)).toEqual(['age', 100]);
+    expect(dueRemotely({ retentionMs: 10_000 }, 14_000, 4e12)).toEqual(['age', 300]);
+  });
 });
