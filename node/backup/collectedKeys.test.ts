@@ -43,7 +43,8 @@ function open(backups: readonly Backup[]) {
   };
   for (const each of backups) {
     const keys = backupKeys(clusterId, each);
-    const [own, inherited] = [tombstone(each, OWN_LINEAGE), tombstone(each, 0)];
+    const own = tombstone(each, OWN_LINEAGE);
+    const inherited = tombstone(each, 0);
     add(`snapshot ${each.index}`, keys.snapshot);
     add(`cuts ${each.index}`, `${cutsFolder(clusterId, each)}1`);
     add(`tombstones ${each.index}`, keys.tombstones, encodeTombstones([own, inherited]));

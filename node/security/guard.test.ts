@@ -67,10 +67,8 @@ test('Create on the cluster allows creating topics, and nothing else on them', (
 test('a range of hosts matches only at the start of an address', () => {
   // The bits of this range are in the middle of 0.10.0.1.
   const { guard, ann } = open('on', { ...READ, host: '10.0.0.0/8' });
-  const hosts = ['10.0.0.1', '0.10.0.1', '4.0.0.1', undefined];
-  const permitted = hosts.map((host) =>
-    guard.permits({ ...ann, caller: { ...ann.caller, host } } as Principal, READ),
-  );
+  const hosts = ['10.0.0.1', '0.10.0.1', '4.0.0.1', 'unknown'];
+  const permitted = hosts.map((host) => guard.permitsFrom(ann, host, READ));
   expect(permitted).toEqual([true, false, false, false]);
 });
 

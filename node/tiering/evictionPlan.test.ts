@@ -68,7 +68,8 @@ describe('a disk that is short of space', () => {
   const REPLICA_BYTES = replicaBytes(SIZE_BYTES);
   /** Of a disk for 40 replicas, which wants space for 12. */
   function disk(node: number, freeCount: number, space: 'Enough' | 'Low' = 'Enough') {
-    const [usedBytes, freeBytes] = [(40 - freeCount) * REPLICA_BYTES, freeCount * REPLICA_BYTES];
+    const usedBytes = (40 - freeCount) * REPLICA_BYTES;
+    const freeBytes = freeCount * REPLICA_BYTES;
     return { disks: [{ diskId: place(node).diskId, usedBytes, freeBytes, space }] };
   }
 

@@ -72,7 +72,7 @@ async function probe({ clock, parts }: HealthSources, node: KnownNode): Promise<
     orNull(parts.rpc.call(node.peerAddress, api, null, TIMEOUT_MS));
   const [clockAheadMs, own, bounds, eventLoop] = await Promise.all([
     ask(NODE_FACTS).then((facts) => facts && facts.wallMs - clock.wallMs()),
-    parts.rpc.serves?.(NODE_STATUS) === true ? ask(NODE_STATUS) : null, // needs the admin API
+    parts.rpc.serves(NODE_STATUS) ? ask(NODE_STATUS) : null, // needs the admin API
     // Releases up to 0.8.0 tell only these two parts of their status.
     ask(REACHED_BOUNDS),
     ask(EVENT_LOOP),
