@@ -26,7 +26,7 @@ for (const version of testedReleases()) {
   const testOfHistory = isKnown(commit) ? test : test.skip;
   testOfHistory(`a store of ${version} opens whole, and can be trimmed`, async () => {
     const cwd = path.join(root, version);
-    unpack(commit, cwd, ['base', 'protocol', 'node/io', 'node/storage', 'package.json']);
+    unpack(commit, cwd, ['base', 'protocol', 'client', 'node', 'package.json']);
     const write = () =>
       spawnSync(process.execPath, ['--input-type=module', '-e', WRITER], { cwd, encoding: 'utf8' });
     expect(write()).toMatchObject({ signal: 'SIGKILL' });
