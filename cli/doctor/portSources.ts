@@ -1,4 +1,4 @@
-/** Reads the facts for `walrus doctor` from whatever answers: any node's client port, and the HTTP ports. */
+/** Reads the facts for `walrus doctor` from whichever client port and HTTP ports answer. */
 import { isWalrusError, messageOf } from '../../base/errors.ts';
 import { parseAddress } from '../../base/net/address.ts';
 import { mapAtOnce } from '../../base/scheduling/atOnce.ts';

@@ -113,7 +113,7 @@ export class UserKeeper {
     await this.#change(visit, withinGrant(visit.cluster, declared).user, 'restrict');
   }
 
-  /** Only removes the allow ACLs that the spec no longer has, which needs no status to be written. */
+  /** Only removes the allow ACLs that the spec no longer has. That needs no status. */
   async revoke({ admin, known }: Visit, user: WalrusUser): Promise<void> {
     const change = restrictionOf(userChange(user, foundOf(known, userNameOf(user))));
     await removeAcls({ admin, term: this.#options.term }, change?.remove ?? []);

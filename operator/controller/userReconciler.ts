@@ -180,7 +180,7 @@ export class UserReconciler {
       await failureOf(this.#keeper.restrict(visit, user));
   }
 
-  /** One user's failure does not hold up the others. @returns whether all are as far as they can come. */
+  /** One user's failure does not hold up the others. @returns whether all are settled. */
   async #keepAll(visit: Visit): Promise<boolean> {
     const holders = holdersOf(visit);
     let firstFailure: KubeError | null = null;

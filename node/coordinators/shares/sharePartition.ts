@@ -415,7 +415,7 @@ export class SharePartition {
     else this.close();
   }
 
-  /** @returns false if their user may no longer write them. The records then stay listed as failed. */
+  /** @returns false if their user may no longer write them, so the jobs stay listed as failed. */
   async #appendLetters(
     { deadLetterTopic: target, deadLetterUser }: ShareSettings,
     dead: readonly DeadRecord[],
