@@ -1,25 +1,6 @@
 /** A harmless sample of each Kafka request about consumer groups. */
-import { KAFKA_APIS } from '../../../protocol/kafka/messages/index.ts';
-import { onGroup } from '../../security/guard.ts';
-import type { SimKafkaClient } from '../../sim/simKafkaClient.ts';
 import { onOrders, onReaders } from './sample.ts';
 import type { KafkaSamples } from './sample.ts';
-
-const SHARER = { groupId: 'sharers', memberId: 'm' };
-const TO_SHARE = [onGroup('Read', SHARER.groupId), ...onOrders('Read')];
-
-async function nameOrders(client: SimKafkaClient): Promise<{ readonly topics: object[] }> {
-  const { topics } = await client.call(KAFKA_APIS.Metadata, 12, { topics: [{ name: 'orders' }] });
-  const partitions = [{ partitionIndex: 0 }];
-  return { topics: topics.map(({ topicId }) => ({ topicId, partitions })) };
-}
-
-async function openShareSession(client: SimKafkaClient): Promise<object> {
-  await client.call(KAFKA_APIS.ShareFetch, 1, SHARER);
-  const { topics } = await nameOrders(client);
-  const acknowledgementBatches = [{ firstOffset: 0, lastOffset: 0, acknowledgeTypes: [1] }];
-  return { topics: topics.map((each) => ({ ...each, partitions: [{ acknowledgementBatches }] })) };
-}
 
 export const GROUP_SAMPLES: KafkaSamples = {
   OffsetCommit: {
@@ -64,11 +45,13 @@ export const GROUP_SAMPLES: KafkaSamples = {
     needs: [...onReaders('Read'), ...onOrders('Describe')],
   },
   ShareGroupDescribe: { request: { groupIds: ['readers'] }, needs: onReaders('Describe') },
-  ShareFetch: { request: { ...SHARER, maxRecords: 1 }, prepare: nameOrders, needs: TO_SHARE },
+  ShareFetch: {
+    request: { groupId: 'readers', memberId: 'm', shareSessionEpoch: 1 },
+    needs: onReaders('Read'),
+  },
   ShareAcknowledge: {
-    request: { ...SHARER, shareSessionEpoch: -1 },
-    prepare: openShareSession,
-    needs: TO_SHARE,
+    request: { groupId: 'readers', memberId: 'm', shareSessionEpoch: 1 },
+    needs: onReaders('Read'),
   },
   DescribeShareGroupOffsets: {
     request: {
@@ -76,28 +59,9 @@ export const GROUP_SAMPLES: KafkaSamples = {
     },
     needs: [...onReaders('Describe'), ...onOrders('Describe')],
   },
-  AlterShareGroupOffsets: {
-    request: { ...SHARER, topics: [{ topicName: 'orders', partitions: [{}] }] },
-    needs: TO_SHARE,
-  },
-  DeleteShareGroupOffsets: {
-    request: { ...SHARER, topics: [{ topicName: 'orders' }] },
-    prepare: async (client) => {
-      const topics = [{ topicName: 'orders', partitions: [{}] }];
-      await client.call(KAFKA_APIS.AlterShareGroupOffsets, 0, { ...SHARER, topics });
-      return {};
-    },
-    needs: [onGroup('Delete', SHARER.groupId), ...onOrders('Read')],
-  },
+  AlterShareGroupOffsets: { request: { groupId: 'readers' }, needs: onReaders('Read') },
+  DeleteShareGroupOffsets: { request: { groupId: 'readers' }, needs: onReaders('Delete') },
   ListGroups: { request: {}, needs: [] },
   DeleteGroups: { request: { groupsNames: ['readers'] }, needs: onReaders('Delete') },
-  OffsetDelete: {
-    request: { groupId: 'idlers', topics: [{ name: 'orders', partitions: [{}] }] },
-    prepare: async (client) => {
-      const topics = [{ name: 'orders', partitions: [{}] }];
-      await client.call(KAFKA_APIS.OffsetCommit, 2, { groupId: 'idlers', topics });
-      return {};
-    },
-    needs: [onGroup('Delete', 'idlers'), ...onOrders('Read')],
-  },
+  OffsetDelete: { request: { groupId: 'readers' }, needs: onReaders('Delete') },
 };

@@ -1,5 +1,6 @@
 /** Kafka requests whose permissions depend on what they name. */
 import { onCluster, onTransactionalId } from '../../security/guard.ts';
+import { GROUP_VARIANTS } from './groupVariants.ts';
 import { onOrders, onReaders } from './sample.ts';
 import type { KafkaVariants } from './sample.ts';
 
@@ -9,6 +10,7 @@ const DEFAULTS = { resources: [{ resourceType: 4, resourceName: '' }] };
 const BATCH = { transactionalId: 'payer', topics: [{ name: 'orders', partitions: [0] }] };
 
 export const KAFKA_VARIANTS: KafkaVariants = [
+  ...GROUP_VARIANTS,
   {
     name: 'InitProducerId',
     form: 'with a transactional id',
