@@ -90,7 +90,8 @@ export class GroupMember {
     const generation = this.#generation;
     if (generation === null) return false;
     const request = { group: this.#options.group, memberId: this.#memberId, generation, positions };
-    const { isSaved, mustJoin } = await this.#ask(APIS.Heartbeat, request, timeoutMs);
+    const isRepeatable = positions.length === 0; // a late commit would overwrite a newer one
+    const { isSaved, mustJoin } = await this.#ask(APIS.Heartbeat, request, timeoutMs, isRepeatable);
     const isCurrent = !this.#isJoining && generation === this.#generation;
     if (mustJoin && isCurrent) this.#options.onMustJoin();
     return isSaved;
@@ -130,11 +131,12 @@ export class GroupMember {
     api: Api<Request, Response>,
     request: Request,
     timeoutMs: number,
+    isRepeatable = false,
   ): Promise<Response> {
     const { pool, metadata } = this.#options.context;
     try {
       const connection = this.#address === null ? pool.any() : pool.to(this.#address);
-      return await connection.request(api, request, timeoutMs);
+      return await connection.side.request(api, request, { timeoutMs, isRepeatable });
     } catch (error) {
       if (isWalrusError(error) && error.retriable) {
         const { leader } = error.code === 'NOT_LEADER' ? error.details : {};

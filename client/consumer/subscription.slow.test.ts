@@ -1,5 +1,5 @@
 /** Members that share partitions, with the real nodes of a simulated cluster. */
-import { beforeEach, describe, expect, test } from '@jest/globals';
+import { beforeEach, describe, expect, jest, test } from '@jest/globals';
 import { encodeUtf8 } from '../../base/binary/bytes.ts';
 import { FEATURE_LEVEL_MAX } from '../../base/cluster/features.ts';
 import { effort } from '../../base/testing/effort.ts';
@@ -408,4 +408,29 @@ test.each([
     code: 'INVALID_CONFIG',
     message: expect.stringContaining(message),
   });
+});
+
+test('a member keeps its partitions while a fetch takes longer than its session', async () => {
+  const producer = await wait(writer.producer({ topic: 't', partition: 0 }));
+  await wait(producer.deliver({ value: new Uint8Array(600_000) }));
+  const network = clients.streams.network.bind(clients.streams);
+  const link = { bytesPerMs: 30, bufferBytes: 0, pauseProbability: 0, pauseMsMax: 0 };
+  jest.spyOn(clients.streams, 'network').mockImplementation((process) => ({
+    ...network(process),
+    // Whichever node it fetches from is also its coordinator.
+    connect: (_, handlers) => {
+      const stream = network(process).connect(clientAddressOf(home), handlers);
+      clients.streams.shape(stream, link);
+      return stream;
+    },
+  }));
+  const { coordinator: groups } = clients.servers.get(cluster.machines[0]!)!;
+  const home = cluster.machines[groups.nodeOf(GROUP) - 1]!;
+  const program = await wait(new Program('slow').start({ sessionTimeoutMs: 6000 }));
+  const describe = () => clients.servers.get(home)!.coordinator.describe(GROUP)?.members.length;
+  for (let second = 0; second < 15; second += 1) {
+    await cluster.run(1000);
+    expect([describe(), program.read]).toEqual([1, []]);
+  }
+  await cluster.runUntil(() => program.read.length === 1, 20_000);
 });

@@ -1,6 +1,7 @@
 /** Sends a worker's requests. Any node serves them, but the one with the locks is a hop closer. */
 import { type WalrusError, isWalrusError } from '../../base/errors.ts';
 import type { NodeId } from '../../base/units.ts';
+import { APIS } from '../../protocol/client/apis.ts';
 import type { Api } from '../../protocol/client/codec.ts';
 import type { Connection } from '../net/connection.ts';
 import type { SenderContext } from '../producer/partitionSender.ts';
@@ -20,7 +21,10 @@ export class QueueLink {
     this.#address = this.#context.metadata.addressOf(nodeId as NodeId) ?? this.#address;
   }
 
-  /** Makes one attempt. After a failure, the next goes to another node. */
+  /**
+   * Makes one attempt. After a failure, the next goes to another node. An acknowledgement, which
+   * may be repeated, does not wait behind jobs that are arriving: their locks could expire.
+   */
   async send<Request, Response>(
     api: Api<Request, Response>,
     request: Request,
@@ -28,7 +32,10 @@ export class QueueLink {
     const { pool } = this.#context;
     const connection = this.#connection();
     try {
-      return await connection.request(api, request, RESPONSE_MS_MAX);
+      if (api.apiKey !== APIS.Acknowledge.apiKey)
+        return await connection.request(api, request, RESPONSE_MS_MAX);
+      const options = { timeoutMs: RESPONSE_MS_MAX, isRepeatable: true };
+      return await connection.side.request(api, request, options);
     } catch (error) {
       if (!isWalrusError(error)) throw error;
       this.#address = pool.isClosed ? undefined : pool.besides(connection.address)?.address;
