@@ -17,6 +17,8 @@ export interface StreamHandlers {
   receiveBuffer?(): Uint8Array | null;
   /** The most that the owner wants in the next chunk. A stream may ask after each `onData`. */
   readBytesMax?(): number;
+  /** Whether the owner wants a chunk that has arrived after it called `end`. By default, no. */
+  readsAfterEnd?(): boolean;
   /** The queue of unsent bytes has become empty. */
   onDrain(): void;
   /**

@@ -175,6 +175,10 @@ export class Connection implements StreamHandlers {
     return this.#session?.receiveBuffer?.() ?? null;
   }
 
+  readsAfterEnd(): boolean {
+    return this.#session?.readsAfterEnd?.() ?? false;
+  }
+
   readBytesMax(): number {
     return this.#stream.requests.readBytesMax;
   }

@@ -171,6 +171,22 @@ for (const sharesBuffer of [true, false]) {
       expect(error.code).toBe('ECONNREFUSED');
     });
 
+    test.each([true, false])(
+      'after end(), an owner gets bytes if it wants them (%s)',
+      async (wants) => {
+        const accepted = Object.assign(new Recorder(), { readsAfterEnd: () => wants });
+        const address = await listen(network, (stream) => {
+          stream.end();
+          return accepted;
+        });
+        const client = net.connect({ port: Number(address.split(':')[1]), allowHalfOpen: true });
+        await once(client.resume(), 'end');
+        client.end('late');
+        await accepted.closed();
+        expect(accepted.text).toBe(wants ? 'late' : '');
+      },
+    );
+
     test('pause() applies backpressure, and resume() continues without loss', async () => {
       const received = new Recorder();
       let serverSide: ByteStream | undefined;

@@ -3,9 +3,9 @@
  *
  * - Writes are gathered until the present callback and its promises are through, then leave in one
  *   system call: small ones copied together, large ones as they are.
- * - `end` lingers: what still arrives is read and dropped until the other side closes, too. To
- *   close with unread bytes would send a reset, which may overtake the last reply (the `ERR` that
- *   says why).
+ * - `end` lingers: what still arrives is read until the other side closes, too, and dropped
+ *   unless the owner wants it. To close with unread bytes would send a reset, which may overtake
+ *   the last reply (the `ERR` that says why).
  */
 import type net from 'node:net';
 import process from 'node:process';
@@ -141,7 +141,8 @@ export class TcpStream implements ByteStream {
 
   /** Takes bytes from the socket. */
   receive(chunk: Uint8Array): void {
-    if (this.#state !== 'open') return;
+    if (this.#state === 'closed') return;
+    if (this.#state === 'ending' && this.#owner().readsAfterEnd?.() !== true) return;
     this.#turns.read(this, chunk.length);
     this.#owner().onData(chunk);
   }

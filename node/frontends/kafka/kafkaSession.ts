@@ -6,6 +6,7 @@
  * A client that has many requests in flight, or does not read its responses, is not read from until
  * memory is available again. Every request that has arrived whole is served, also after the
  * connection has closed and while the node stops: a producer with `acks=0` never sends it again.
+ * Such producers are also read from after the node has sent them away (`lateRequests.ts`).
  */
 import { type WalrusError, isWalrusError } from '../../../base/errors.ts';
 import { TURN_COST_MAX } from '../../../base/scheduling/workTurns.ts';
@@ -21,6 +22,7 @@ import { type Reservation, ResponseBudget } from '../../log/read/responseBudget.
 import type { KafkaSessionState } from './call.ts';
 import { FetchSessionSlot } from './fetchSessionSlot.ts';
 import { HANDSHAKE_GRACE_MS, Handshake } from './handshake.ts';
+import { LATE_READ_MS_MAX, isFrameLostIfDropped, isLostIfDropped } from './lateRequests.ts';
 import { RackRedirects } from './rackRedirects.ts';
 import { FetchRedirects } from './redirects/fetchRedirects.ts';
 import { ProduceRedirects } from './redirects/produceRedirects.ts';
@@ -42,6 +44,8 @@ const NOTHING = new Uint8Array(0);
 interface Entry {
   readonly sizeBytes: number;
   readonly isOfHandshake: boolean;
+  /** It arrived after the client was sent away, so the close does not wait for its response. */
+  readonly isLate: boolean;
   readonly readMs: number;
   /** How long it waited to be read. */
   readonly unreadMs: number;
@@ -81,6 +85,8 @@ export class KafkaSession implements StreamHandlers {
   #isEnding = false;
   /** The client is being sent away, so requests no longer wait for quotas. */
   #isStopping = false;
+  /** The client has sent a request that would have been lost if it had been dropped. */
+  #needsLateReads = false;
   #onServed: (() => void) | null = null;
 
   constructor(services: Services, stream: ClientStream, principal: Principal) {
@@ -130,6 +136,13 @@ export class KafkaSession implements StreamHandlers {
     return this.#servedCount === 0 && (this.#graceTimer === null || this.#isEnding);
   }
 
+  /** An ended stream applies no backpressure, so reading stops at the connection's limit. */
+  readsAfterEnd(): boolean {
+    const { maxConnectionInFlightBytes } = this.#services.context.limits;
+    if (this.#inFlightBytes >= maxConnectionInFlightBytes) this.#stopReading();
+    return !this.#isEnding;
+  }
+
   get isInHandshake(): boolean {
     return !this.#isEnding && this.#handshake.isInProgress;
   }
@@ -143,12 +156,7 @@ export class KafkaSession implements StreamHandlers {
   /** Sends the client away, after its handshake. Long polls return the available records. */
   finish(): void {
     this.#isStopping = true;
-    if (this.isInHandshake) {
-      this.#graceTimer ??= this.#services.context.clock.setTimer(HANDSHAKE_GRACE_MS, () => {
-        this.#stopReading();
-        this.#endIfDone();
-      });
-    }
+    if (this.isInHandshake) this.#stopReadingAfter(HANDSHAKE_GRACE_MS);
     this.#budget.endWaits();
     this.#advance();
   }
@@ -197,8 +205,24 @@ export class KafkaSession implements StreamHandlers {
     this.#decoder.stop();
   }
 
+  #stopReadingAfter(delayMs: number): void {
+    this.#graceTimer ??= this.#services.context.clock.setTimer(delayMs, () => {
+      this.#stopReading();
+      this.#endIfDone();
+    });
+  }
+
+  /** Stops reading. A client that needs late reads is only told so, after its last response. */
+  #sendAway(): void {
+    if (!this.#needsLateReads) this.#stopReading();
+    else if (!this.#isEnding && this.#entries[0]?.isLate !== false) {
+      this.#stream.end();
+      this.#stopReadingAfter(LATE_READ_MS_MAX);
+    }
+  }
+
   #advance(): void {
-    if (this.#isStopping && !this.isInHandshake) this.#stopReading();
+    if (this.#isStopping && !this.isInHandshake) this.#sendAway();
     this.#beginNext();
     this.#balance();
     this.#endIfDone();
@@ -256,8 +280,12 @@ export class KafkaSession implements StreamHandlers {
 
   #onFrame(frame: Uint8Array): void {
     const isOfHandshake = this.#handshake.noteRequest(frame);
-    if (this.#isStopping && !isOfHandshake) {
-      this.#stopReading();
+    if (
+      this.#isStopping &&
+      !isOfHandshake &&
+      !(this.#needsLateReads && isFrameLostIfDropped(frame))
+    ) {
+      this.#sendAway();
       this.#endIfDone();
       return;
     }
@@ -265,6 +293,7 @@ export class KafkaSession implements StreamHandlers {
     const entry: Entry = {
       sizeBytes,
       isOfHandshake,
+      isLate: this.#isStopping && !isOfHandshake,
       readMs: this.#services.context.clock.monotonicMs(),
       unreadMs: this.#stream.requests.noteArrived(frame.length),
       frame,
@@ -311,6 +340,7 @@ export class KafkaSession implements StreamHandlers {
       if (this.#mustWait(received, isAlone)) return false;
       this.#principal.setClientId(received.header.clientId);
       this.#checkConnection(received.served);
+      this.#needsLateReads ||= isLostIfDropped(received);
       this.#isAlone = isAlone;
       this.#servedCount += 1;
       entry.frame = NOTHING;
