@@ -426,8 +426,8 @@ class NodeProcess implements RunningNode, AdminNode {
     this.#isStopping = true;
     this.#logger.log('info', 'the node is stopping');
     if (this.#removal === null) {
-      await this.#clientPorts.close();
-      const node = { clock: this.#clock, logger: this.#logger, server: this.#server };
+      const closePorts = (): Promise<void> => this.#clientPorts.close();
+      const node = { clock: this.#clock, logger: this.#logger, server: this.#server, closePorts };
       await leaveInOrder({ ...node, parts: this.parts }, this.#settings.shutdownTimeout);
     }
     await this.#close();

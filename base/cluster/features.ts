@@ -106,6 +106,10 @@ export const FEATURES = {
   commitNotices: 8,
   /** A decommission waits for producers that cannot retry safely. */
   producerWaits: 8,
+
+  // Release 0.9.0, snapshot 11
+  /** The metadata records which nodes are available, so a new advertised leader has a new epoch. */
+  recordedAvailability: 9,
 } as const;
 
 export type Feature = keyof typeof FEATURES;

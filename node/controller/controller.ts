@@ -20,6 +20,7 @@ import type { RaftNode } from '../raft/types.ts';
 import type { Command } from '../state/commands.ts';
 import { Balancer } from './balance/balancer.ts';
 import type { BalancerOptions } from './balance/balancer.ts';
+import { AvailabilityRecorder } from './liveness/availabilityRecorder.ts';
 import { DiskRanks } from './liveness/diskRanks.ts';
 import { FactsPoll } from './liveness/factsPoll.ts';
 import { CapacityPoll } from './capacityPoll.ts';
@@ -80,6 +81,7 @@ export class Controller {
   readonly #options: ControllerOptions;
   readonly #planner: Planner;
   readonly roller: Roller;
+  readonly #availability: AvailabilityRecorder;
   readonly #stuckLeader: StuckLeader;
   readonly #sizes: SegmentSizes;
   readonly #capacity: CapacityPoll;
@@ -96,6 +98,7 @@ export class Controller {
     this.#options = options;
     const { clock, rpc, metadata } = options;
     this.sessions = new Sessions(clock, options.starvation, options.health);
+    this.#availability = new AvailabilityRecorder(metadata, this.sessions);
     this.facts = new FactsPoll(clock, rpc);
     this.#census = this.#newCensus();
     this.disks = new DiskRanks(options, this.facts);
@@ -268,6 +271,7 @@ export class Controller {
     const status = this.#options.raft.status();
     for (const { id, hasAnswered } of status.progress) if (hasAnswered) this.sessions.answered(id);
     this.sessions.committed(status.commitIndex);
+    void this.#availability.pass();
     this.#recoveries.pass(this.#wallMs());
     // These look at every partition, and would take the CPU from those without a leader.
     const mayOptimize = !this.#recoveries.isFailingOver;

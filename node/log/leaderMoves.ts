@@ -1,14 +1,8 @@
 /** Finds the partitions whose Kafka clients would be better served by another node (ADR 0450). */
-import { parseAddress } from '../../base/net/address.ts';
 import type { NodeId, Offset } from '../../base/units.ts';
-import { leaderEpochOf } from '../../protocol/recordBatch.ts';
 import type { ServerContext } from '../server/serverContext.ts';
-import {
-  addressForClients,
-  isMember,
-  segmentContaining,
-  unsealedSegment,
-} from '../state/queries.ts';
+import { isMember, segmentContaining, unsealedSegment } from '../state/queries.ts';
+import { getAdvertisedEpoch } from './advertisedLeader.ts';
 import { DISAGREEMENT_MS_MAX } from './append/leaderHistory.ts';
 import type { LeaderHistory, Tenure } from './append/leaderHistory.ts';
 import type { PartitionName } from './router.ts';
@@ -18,15 +12,6 @@ export interface Move {
   /** The same object until the advertised leader changes again. */
   readonly tenure: Tenure;
   readonly currentLeader: { readonly leaderId: NodeId; readonly leaderEpoch: number };
-  /** False if Metadata has named another leader with this epoch, as at the start of a drain. */
-  readonly hasNewEpoch: boolean;
-}
-
-export interface NodeEndpoint {
-  readonly nodeId: NodeId;
-  readonly host: string;
-  readonly port: number;
-  readonly rack: string | null;
 }
 
 export class LeaderMoves {
@@ -42,7 +27,7 @@ export class LeaderMoves {
   findRecentTenure(name: PartitionName): Tenure | null {
     const tenure = this.#history.tenureOf(name);
     if (tenure === undefined) return null;
-    const isRecent = tenure.formerSegmentId !== null && this.#history.formersOf(tenure).length > 0;
+    const isRecent = tenure.isMove && this.#history.formersOf(tenure).length > 0;
     return isRecent ? tenure : null;
   }
 
@@ -53,34 +38,24 @@ export class LeaderMoves {
   }
 
   /**
-   * As `find`, for a consumer. One in this node's zone stays for as long as the replica does.
+   * As `find`, for a consumer. One in this node's zone stays with an available replica.
    * One that reads history from this disk stays too: the leader might have to fetch it from here.
    */
   findForReader(name: PartitionName, offset: Offset, isInZone: boolean): Move | null {
-    const { metadata, self } = this.#context.parts;
+    const { metadata, self, session } = this.#context.parts;
     const open = unsealedSegment(metadata.state, name.topic, name.partition);
-    if (open === undefined || (isInZone && isMember(open, self.diskId))) return null;
+    const isStaying = session.statusOf(self.nodeId) === 'Staying';
+    if (open === undefined || (isInZone && isStaying && isMember(open, self.diskId))) return null;
     const move = isInZone ? this.#findOtherLeader(name) : this.find(name);
     if (move === null || offset >= open.baseOffset) return move;
     const sealed = segmentContaining(metadata.state, name, offset);
     return sealed !== undefined && isMember(sealed, self.diskId) ? null : move;
   }
 
-  /** Lists the new leaders, each once, with the addresses that Metadata has for a listener. */
-  listEndpoints(moves: readonly Move[], listener: string | null): NodeEndpoint[] {
-    const metadata = this.#context.parts.metadata.state;
-    const nodeIds = new Set(moves.map(({ currentLeader }) => currentLeader.leaderId));
-    return [...nodeIds].flatMap((nodeId) => {
-      const node = metadata.nodes.get(nodeId);
-      const address = node && parseAddress(addressForClients(metadata, node, listener));
-      if (node === undefined || address === undefined) return [];
-      return { nodeId, ...address, rack: node.zone === '' ? null : node.zone };
-    });
-  }
-
   /** Returns the advertised leader if it is another node, is healthy, and is known to all. */
   #findOtherLeader(name: PartitionName): Move | null {
-    const { clock, parts } = this.#context;
+    const { clock, parts, limits } = this.#context;
+    if (limits.redirectKafkaClients === false) return null;
     const { self, session, metadata } = parts;
     const tenure = this.#history.tenureOf(name);
     const leaderId = tenure?.leader ?? self.nodeId;
@@ -89,10 +64,7 @@ export class LeaderMoves {
     if (!session.isFresh || !session.stayingNodeIds.has(leaderId)) return null;
     const segment = unsealedSegment(metadata.state, name.topic, name.partition);
     if (segment === undefined) return null;
-    return {
-      tenure,
-      currentLeader: { leaderId, leaderEpoch: leaderEpochOf(segment.segmentId) },
-      hasNewEpoch: segment.segmentId !== tenure.formerSegmentId,
-    };
+    const leaderEpoch = getAdvertisedEpoch(metadata.state, segment.segmentId);
+    return { tenure, currentLeader: { leaderId, leaderEpoch } };
   }
 }

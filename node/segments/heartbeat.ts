@@ -10,6 +10,7 @@
  * that was paused could say that its segments have no more records, while others already lead the
  * successors.
  */
+import { supports } from '../../base/cluster/features.ts';
 import type { Clock, Timer } from '../../base/system/clock.ts';
 import { WalrusError, isWalrusError } from '../../base/errors.ts';
 import type { Logger } from '../../base/system/log.ts';
@@ -22,6 +23,7 @@ import type {
 } from '../../protocol/peer/requests.ts';
 import type { MetadataService } from '../metadata/types.ts';
 import type { PeerRpc } from '../peers/types.ts';
+import { type NodeStatus, getStatus } from '../state/availability.ts';
 import type { NodeSession } from './types.ts';
 
 /**
@@ -33,6 +35,11 @@ import type { NodeSession } from './types.ts';
 const EARLY_SHARE = 0.05;
 /** How often a node that knows no metadata leader asks whether it is still a member. */
 const LEADERLESS_CHECK_MS = 3000;
+/**
+ * How long the metadata may overstate a node's availability. Beyond that, this node cannot apply it
+ * or the leader cannot commit, and a leader without a new epoch is better than a dead one.
+ */
+const RECORD_LAG_MS_MAX = 2000;
 
 export interface HeartbeatOptions {
   readonly clock: Clock;
@@ -76,6 +83,9 @@ export class Heartbeat implements NodeSession {
   #coming: ComingLease | null = null;
   #alive: ReadonlySet<NodeId> = new Set();
   #staying: ReadonlySet<NodeId> = new Set();
+  /** Since when the metadata overstates a node's availability. */
+  #overstatedMs: number | null = null;
+  #isRecordStale = false;
   #damaged: readonly DamagedCopy[] = [];
   damagedSegments: ReadonlySet<SegmentId> = new Set();
   readonly #livenessListeners: (() => void)[] = [];
@@ -103,6 +113,18 @@ export class Heartbeat implements NodeSession {
 
   get stayingNodeIds(): ReadonlySet<NodeId> {
     return this.#staying;
+  }
+
+  readonly statusOf = (id: NodeId): NodeStatus => {
+    const { state } = this.#options.metadata;
+    const isRecorded = supports(state, 'recordedAvailability') && !this.#isRecordStale;
+    return isRecorded ? getStatus(state.availability, id) : this.#getHeardStatus(id);
+  };
+
+  #getHeardStatus(id: NodeId): NodeStatus {
+    // A node that has just started has not heard who is alive.
+    if (this.#staying.has(id) || this.#alive.size === 0) return 'Staying';
+    return this.#alive.has(id) ? 'Draining' : 'Down';
   }
 
   onLiveness(listener: () => void): void {
@@ -207,10 +229,29 @@ export class Heartbeat implements NodeSession {
 
   #noteLiveness({ aliveNodeIds, drainingNodeIds }: HeartbeatResponse): void {
     const staying = aliveNodeIds.filter((id) => !drainingNodeIds.includes(id));
-    if (hasExactly(this.#alive, aliveNodeIds) && hasExactly(this.#staying, staying)) return;
-    this.#alive = new Set(aliveNodeIds);
-    this.#staying = new Set(staying);
+    const isSame = hasExactly(this.#alive, aliveNodeIds) && hasExactly(this.#staying, staying);
+    if (!isSame) {
+      this.#alive = new Set(aliveNodeIds);
+      this.#staying = new Set(staying);
+    }
+    const wasStale = this.#isRecordStale;
+    this.#compareWithRecord();
+    if (isSame && wasStale === this.#isRecordStale) return;
     for (const listener of this.#livenessListeners) listener();
+  }
+
+  #compareWithRecord(): void {
+    const { clock, metadata } = this.#options;
+    const { nodes, availability } = metadata.state;
+    const isOverstated = (id: NodeId): boolean => {
+      const recorded = getStatus(availability, id);
+      if (recorded === 'Down') return false;
+      return !(recorded === 'Staying' ? this.#staying : this.#alive).has(id);
+    };
+    const nowMs = clock.monotonicMs();
+    if ([...nodes.keys()].some(isOverstated)) this.#overstatedMs ??= nowMs;
+    else this.#overstatedMs = null;
+    this.#isRecordStale = nowMs - (this.#overstatedMs ?? nowMs) >= RECORD_LAG_MS_MAX;
   }
 
   #renew(untilMs: number): void {

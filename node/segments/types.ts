@@ -3,6 +3,7 @@ import type { SharedBytes } from '../../base/binary/bufferPool.ts';
 import type { WalrusError } from '../../base/errors.ts';
 import type { NodeId, SegmentId } from '../../base/units.ts';
 import type { AckLevel, AppendCallback } from '../replication/pendingAppends.ts';
+import type { StatusLookup } from '../state/availability.ts';
 import type { SegmentRecord } from '../state/types.ts';
 
 /** `Opening` includes a segment that this node's metadata does not have yet. */
@@ -48,7 +49,9 @@ export interface NodeSession {
    * node.
    */
   readonly stayingNodeIds: ReadonlySet<NodeId>;
-  /** Calls back whenever `aliveNodeIds` or `stayingNodeIds` has changed. */
+  /** What advertised leaders follow: the metadata's record, or these sets while it lags. */
+  readonly statusOf: StatusLookup;
+  /** Calls back whenever these sets have changed, or whether `statusOf` follows them. */
   onLiveness(listener: () => void): void;
   /** The nodes whose copy of a segment is damaged, according to the same answer. */
   damagedNodes(segmentId: SegmentId): readonly NodeId[];

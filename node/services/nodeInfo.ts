@@ -7,7 +7,7 @@ import type { FragileProducers } from '../log/append/fragileProducers.ts';
 import type { LeaderMoves } from '../log/leaderMoves.ts';
 import type { IdlePartitions } from '../log/read/idlePartitions.ts';
 import type { PartitionName } from '../log/router.ts';
-import { addressForClients, defaultReplication } from '../state/queries.ts';
+import { defaultReplication } from '../state/queries.ts';
 import type { Metadata } from '../state/types.ts';
 import type { Backend } from './backend.ts';
 import { hasStopped } from './replicaSets.ts';
@@ -54,13 +54,6 @@ export class NodeInfo {
     return this.metadata.nodes.get(this.nodeId)?.zone ?? '';
   }
 
-  /** The address that this node advertises on a listener; undefined before it has joined. */
-  addressFor(listener: string | null): string | undefined {
-    const { metadata } = this.#backend.router;
-    const node = metadata.nodes.get(this.nodeId);
-    return node && addressForClients(metadata, node, listener);
-  }
-
   get defaultReplicationFactor(): number {
     return defaultReplication(this.#backend.router.metadata).replicas;
   }
@@ -73,6 +66,11 @@ export class NodeInfo {
   /** Whether clients should avoid a node. */
   isDegraded(nodeId: number): boolean {
     return this.#backend.context.parts.health.isDegraded(nodeId);
+  }
+
+  /** Whether a node is dead, by the same account from which advertised leaders follow. */
+  isDown(nodeId: number): boolean {
+    return this.#backend.context.parts.session.statusOf(nodeId as NodeId) === 'Down';
   }
 
   /** Whether a node that still counts as alive has just stopped cleanly. */

@@ -1,10 +1,11 @@
-/** Offset lookups in one partition. Each segment is one leader epoch (KIP-320). */
+/** Offset lookups in one partition. The records of a segment have one leader epoch (KIP-320). */
 import { sleep } from '../../base/system/clock.ts';
 import { WalrusError } from '../../base/errors.ts';
 import type { Offset } from '../../base/units.ts';
 import type { ListOffsetsRequest, ListOffsetsResponse } from '../../protocol/client/listOffsets.ts';
 import type { StableOffsetResponse } from '../../protocol/client/transactions.ts';
 import { leaderEpochOf } from '../../protocol/recordBatch.ts';
+import { getAdvertisedEpoch } from '../log/advertisedLeader.ts';
 import type { TimedOffset } from '../log/read/recordScan.ts';
 import type { PartitionName } from '../log/router.ts';
 import { countWithoutHoles, offsetBefore } from '../state/gaps.ts';
@@ -123,7 +124,11 @@ export class PartitionOffsets {
     // After this, the node knows every epoch that the client can have seen.
     const { logEndOffset, highWatermark } = await offsets.end(this.#name);
     const endOffset = logEndOffset ?? highWatermark;
-    const current = this.epochAt(endOffset) === epoch ? { leaderEpoch: epoch, endOffset } : null;
+    const last = segmentContaining(router.metadata, this.#name, endOffset);
+    // An advertised leader that began within the segment has an epoch without records.
+    const isKnown =
+      last !== undefined && epoch <= getAdvertisedEpoch(router.metadata, last.segmentId);
+    const current = isKnown ? { leaderEpoch: this.epochAt(endOffset), endOffset } : null;
     return endOfPastEpoch(router.metadata, this.#name, epoch) ?? current;
   }
 }

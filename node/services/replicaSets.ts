@@ -43,12 +43,8 @@ export function replicaSetSources({
   clock,
   parts,
 }: Pick<ServerContext, 'clock' | 'parts'>): ReplicaSetSources {
-  const { aliveNodeIds } = parts.session;
-  // A node that has just started has not heard who is alive.
   const isUp = (id: NodeId): boolean =>
-    (aliveNodeIds.has(id) && !hasStopped(parts, id)) ||
-    aliveNodeIds.size === 0 ||
-    id === parts.self.nodeId;
+    (parts.session.statusOf(id) !== 'Down' && !hasStopped(parts, id)) || id === parts.self.nodeId;
   return { clock, metadata: parts.metadata.state, isUp, damage: parts.session };
 }
 

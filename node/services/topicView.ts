@@ -1,7 +1,7 @@
 /** A read-only handle on one topic. */
 import type { NodeId } from '../../base/units.ts';
 import type { TopicInfo } from '../../protocol/client/metadata.ts';
-import { advertisedLeaderOf } from '../log/advertisedLeader.ts';
+import { advertisedLeaderOf, getAdvertisedEpoch } from '../log/advertisedLeader.ts';
 import { whyOffline } from '../log/outage.ts';
 import { factorOf } from '../state/replicationFactor.ts';
 import type { SegmentRecord, TopicRecord } from '../state/types.ts';
@@ -31,6 +31,7 @@ export interface TopicLayout extends TopicInfo {
     ReplicaSet & {
       /** The leader for Kafka clients (O5); null while the partition is offline. */
       readonly advertisedLeader: NodeId | null;
+      readonly leaderEpoch: number;
     })[];
 }
 
@@ -63,6 +64,7 @@ export function viewOf({ router, describe, context }: Backend, name: string): To
           replicaNodes: replicas.replicaNodes,
           inSyncNodes: replicas.inSyncNodes,
           advertisedLeader,
+          leaderEpoch: getAdvertisedEpoch(router.metadata, each.segmentId),
         };
       });
       return { ...info, factor: factorOf(topic), partitions };

@@ -1,5 +1,5 @@
 /**
- * An idempotent Kafka producer that learns of a new leader only from a redirect (O9). It retries
+ * An idempotent Kafka producer that looks for a new leader only after a redirect (O9). It retries
  * nothing else, so it suits runs in which no node fails.
  */
 import { assertDefined } from '../../base/assert.ts';
@@ -79,7 +79,7 @@ export class RedirectedProducer {
     const { responses } = await connection.call(Produce, 10, request);
     const partition = assertDefined(responses[0]?.partitionResponses[0], 'A batch has a response');
     if (partition.errorCode === KAFKA_ERROR.NOT_LEADER_OR_FOLLOWER) {
-      this.#leaderId = partition.currentLeader.leaderId;
+      this.#leaderId = -1;
       return null;
     }
     const response = { ...partition, afterMs: cluster.scheduler.nowMs - sentMs };

@@ -9,17 +9,30 @@ import { Shutdown } from './shutdown.ts';
 const HANDOVER_CHECK_MS = 20;
 /** The part of its time that it may spend waiting for the jobs of Kafka workers. */
 const JOBS_RATIO = 0.5;
+/**
+ * How long a node serves Kafka clients after its drain has begun. By default, members send a
+ * heartbeat within 5 s, and the clients that poll Metadata do so within 6 s. They then leave
+ * without an error, whereas a refused connection ends the loops of several (ADR 0481).
+ */
+const NOTICE_MS = 6500;
+/** The part of its time by which that ends. */
+const NOTICE_RATIO = 0.7;
 
 interface StoppingNode {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly parts: NodeParts | null;
-  readonly server: { drain(withinMs: number): Promise<void> } | null;
+  readonly server: {
+    connectionCounts(): { readonly kafka: number };
+    drain(withinMs: number): Promise<void>;
+  } | null;
+  /** Stops accepting clients. */
+  readonly closePorts?: () => Promise<void>;
 }
 
 /** Answers what is under way, and hands over what the node leads, if there are other nodes. */
 export async function leaveInOrder(
-  { clock, logger, parts, server }: StoppingNode,
+  { clock, logger, parts, server, closePorts }: StoppingNode,
   timeoutMs: number,
 ): Promise<void> {
   const shutdown = new Shutdown(clock, logger);
@@ -29,6 +42,13 @@ export async function leaveInOrder(
   while (parts?.drain.isAwaitingJobs === true && leftMs() > timeoutMs * (1 - JOBS_RATIO))
     await sleep(clock, HANDOVER_CHECK_MS);
   parts?.drain.beginStop();
+  const isGivingNotice = (): boolean =>
+    parts?.drain.hasSuccessor === true &&
+    parts.drain.durationMs < NOTICE_MS &&
+    (server?.connectionCounts().kafka ?? 0) > 0;
+  while (isGivingNotice() && leftMs() > timeoutMs * (1 - NOTICE_RATIO))
+    await sleep(clock, HANDOVER_CHECK_MS);
+  await closePorts?.();
   await shutdown.step('finishing requests', leftMs(), async () => server?.drain(leftMs()));
   await shutdown.step('handing segments over', leftMs(), async () => {
     while (parts?.drain.isHandingOver === true && leftMs() > 0)

@@ -37,6 +37,7 @@ import { removeNode } from './handlers/removeNode.ts';
 import { replaceReplicas } from './handlers/replaceReplicas.ts';
 import { abortRewrite, commitRewrite, planRewrite } from './handlers/rewrites.ts';
 import { sealAndOpen } from './handlers/sealAndOpen.ts';
+import { setAvailability } from './handlers/setAvailability.ts';
 import { setConfig } from './handlers/setConfig.ts';
 import { setHost } from './handlers/setHost.ts';
 import { setLeaving } from './handlers/setLeaving.ts';
@@ -184,6 +185,8 @@ function dispatch(state: MutableMetadata, command: Command): ApplyResult {
     case 'AlterMirrors':
     case 'UpdateMirrors':
       return alterMirrors(state, command);
+    case 'SetAvailability':
+      return setAvailability(state, command);
     case 'SetZone':
       return setZone(state, command);
     case 'DeclarePolicies':

@@ -8,6 +8,7 @@ import type { ListenerAddress } from '../../base/net/listeners.ts';
 import type { TopicSettingChanges, TopicSettings } from '../../base/configs/topicSettings.ts';
 import type { UserLimitChanges } from '../../base/access/userLimits.ts';
 import type { LogIndex, NodeId, Offset, SegmentId } from '../../base/units.ts';
+import type { Availability } from './availability.ts';
 import type { ShareCommand } from './shares.ts';
 import type { TieringCommand } from './tiering/fields.ts';
 import type { TransactionStep } from './transactionSteps.ts';
@@ -365,6 +366,7 @@ export type Command =
       readonly isAutomatic: boolean;
     }
   | TieringCommand
+  | ({ readonly type: 'SetAvailability' } & Availability)
   | { readonly type: 'SetZone'; readonly nodeId: NodeId; readonly zone: string }
   /** The smallest heap among the nodes, which the limits of the metadata follow. */
   | { readonly type: 'SetCapacity'; readonly heapBytes: number }

@@ -74,6 +74,7 @@ const COMMAND_FEATURES: { readonly [T in CommandType]?: Feature } = {
   AlterHostRules: 'hostAcls',
   AlterClientLimits: 'clientIdQuotas',
   UpdateMirrors: 'codedMirrorChanges',
+  SetAvailability: 'recordedAvailability',
 };
 
 /** The level that a cluster must have before a command may be proposed. */

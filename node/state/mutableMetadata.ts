@@ -16,6 +16,7 @@ import type { TopicSettings } from '../../base/configs/topicSettings.ts';
 import type { UserLimits } from '../../base/access/userLimits.ts';
 import type { LogIndex, NodeId, Offset, SegmentId } from '../../base/units.ts';
 import { AccessRules } from './accessRules.ts';
+import { ALL_STAYING } from './availability.ts';
 import { MutableMissingMirrors } from './mirrors/missingTopics.ts';
 import { type GroupConfigRecord, ShareTable } from './shares.ts';
 import { NO_TIERING } from './tiering/fields.ts';
@@ -137,6 +138,8 @@ export class MutableMetadata extends SegmentIndexes implements IndexedMetadata {
   accessRemovedAt = logIndex(0);
   userLimits = new Map<string, UserLimits>();
   transactions = new TransactionTable();
+  availability = ALL_STAYING;
+  leadersChangedId: SegmentId | undefined = undefined;
   nextSegmentId = segmentId(1);
   nextTopicId = 1;
   nextProducerId = 1;
@@ -262,6 +265,11 @@ export class MutableMetadata extends SegmentIndexes implements IndexedMetadata {
     const id = this.nextSegmentId;
     this.nextSegmentId = segmentId(id + 1);
     return id;
+  }
+
+  /** Gives every partition a new leader epoch, because an advertised leader may have changed. */
+  beginLeaderEpoch(): void {
+    if (supports(this, 'recordedAvailability')) this.leadersChangedId = this.takeSegmentId();
   }
 
   /** Adds a segment or replaces its record. Its topic must be there unless it is DELETED. */

@@ -7,6 +7,7 @@ import type { ListenerAddress } from '../../base/net/listeners.ts';
 import type { TopicSettings } from '../../base/configs/topicSettings.ts';
 import type { UserLimits } from '../../base/access/userLimits.ts';
 import type { LogIndex, NodeId, Offset, SegmentId } from '../../base/units.ts';
+import type { Availability } from './availability.ts';
 import type { MissingMirrors } from './mirrors/missingTopics.ts';
 import type { GroupConfigRecord, ShareTable } from './shares.ts';
 import type { Garbage, RemoteLog, TieringRecord } from './tiering/fields.ts';
@@ -315,6 +316,9 @@ export interface Metadata {
   readonly accessRemovedAt: LogIndex;
   /** By the name of the user, who need not exist, and those of ANY. */
   readonly userLimits: ReadonlyMap<string, UserLimits>;
+  readonly availability: Availability;
+  /** The id, which no segment has, of the last change of advertised leaders without a rollover. */
+  readonly leadersChangedId: SegmentId | undefined;
   readonly nextSegmentId: SegmentId;
   readonly nextTopicId: number;
   readonly nextProducerId: number;

@@ -1000,8 +1000,7 @@ spec:
                     redirectKafkaClients:
                       type: boolean
                       description: Sends Kafka clients to the new leader of a partition that has moved. If off, the former leader forwards
-                        until they refresh their metadata, which suits proxies that do not know KIP-951. Use the same
-                        value on all nodes.
+                        until they refresh their metadata. Use the same value on all nodes.
                     alwaysRotateLeaders:
                       type: boolean
                       description: Rotates segment leaders also in partitions that Kafka clients write most. By default, the advertised leader

@@ -38,7 +38,7 @@ export const CLUSTER = {
     default: true,
     description:
       'Sends Kafka clients to the new leader of a partition that has moved. If off, the former leader ' +
-      'forwards until they refresh their metadata, which suits proxies that do not know KIP-951. ' +
+      'forwards until they refresh their metadata. ' +
       'Use the same value on all nodes.',
   }),
   alwaysRotateLeaders: toggle({

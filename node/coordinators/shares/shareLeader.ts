@@ -1,8 +1,9 @@
 /** Which node serves a share partition. */
 import type { NodeId } from '../../../base/units.ts';
-import { advertisedLeaderOf, designatedLeaderOf } from '../../log/advertisedLeader.ts';
+import { advertisedLeaderOf } from '../../log/advertisedLeader.ts';
 import type { PartitionName } from '../../log/router.ts';
 import type { NodeParts } from '../../start/nodeParts.ts';
+import { findDesignatedLeader } from '../../state/availability.ts';
 import { unsealedSegment } from '../../state/queries.ts';
 
 /** The node that serves a partition's share groups: its advertised leader, which rollovers keep. */
@@ -23,6 +24,6 @@ export function isHandingOver(
   return (
     drain.holdsJobsBack ||
     segment === undefined ||
-    designatedLeaderOf(segment, session) !== self.nodeId
+    findDesignatedLeader(segment, session.statusOf) !== self.nodeId
   );
 }

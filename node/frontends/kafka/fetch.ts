@@ -17,6 +17,7 @@ import type {
   SessionPartition,
 } from './fetchSession.ts';
 import { servedBatches } from './logShape.ts';
+import { FIRST_REDIRECTED_FETCH } from './redirects/fetchRedirects.ts';
 
 const NOTHING = new Uint8Array(0);
 /** Java fetches again at once after a retriable error, so a response without records waits. */
@@ -44,8 +45,8 @@ export async function fetch(request: FetchRequest, call: KafkaCall): Promise<Fet
     const isEarly =
       (session.wakeUp?.isWoken === true || passed.size > passedCount) && maxWaitMs > 0;
     if (isEarly && ![...responses.values()].some(isUrgent)) continue;
-    const endpoints = call.session.fetchRedirects.apply(responses, request.rackId, call);
-    return Object.assign(session.respond(responses), endpoints);
+    call.session.fetchRedirects.apply(responses, request.rackId, call);
+    return session.respond(responses);
   }
 }
 
@@ -67,7 +68,8 @@ async function readDue(
     .filter(({ topic }) => topic !== undefined)
     .map((entry) => partitionOf(entry, passed.get(entry)));
   const isCommitted = request.isolationLevel !== 0;
-  const redirects = await call.session.redirects.find(request.rackId, wanted);
+  const rackId = call.version >= FIRST_REDIRECTED_FETCH ? request.rackId : '';
+  const redirects = await call.session.redirects.find(rackId, wanted);
   const mayWait = redirects.size === 0 && (wanted.length > 0 || wakeUp !== undefined);
   const results = await read(
     {

@@ -6,7 +6,6 @@ import { KAFKA_ERROR } from '../../../protocol/kafka/errors.ts';
 import { NO_UUID } from '../../../protocol/kafka/fields.ts';
 import type { describeCluster as clusterApi } from '../../../protocol/kafka/messages/describeCluster.ts';
 import type { metadata as api } from '../../../protocol/kafka/messages/metadata.ts';
-import { leaderEpochOf } from '../../../protocol/recordBatch.ts';
 import { nameProblem } from '../../../protocol/topicName.ts';
 import type { TopicLayout, TopicView } from '../../services/topicView.ts';
 import { authorizedOperations } from './aclOperations.ts';
@@ -150,10 +149,8 @@ async function brokersOf({ services, principal }: KafkaCall): Promise<{
 }> {
   const answer = await services.topics.metadata(principal, { topics: [] });
   const self = services.node.nodeId;
-  // A node that has just started has not heard who is alive. Clients cache this for minutes.
-  const hasHeard = answer.nodes.some(({ isAlive }) => isAlive);
   const alive = answer.nodes.filter(
-    ({ isAlive, nodeId }) => isAlive || !hasHeard || nodeId === self,
+    ({ nodeId }) => nodeId === self || !services.node.isDown(nodeId),
   );
   return {
     all: answer.nodes.map(brokerOf),
@@ -200,11 +197,11 @@ function topicOf(
     name,
     topicId: services.node.topicIds.idOf(topicId),
     partitions: partitions.map(
-      ({ partition, segmentId, advertisedLeader, replicaNodes, inSyncNodes }) => ({
+      ({ partition, leaderEpoch, advertisedLeader, replicaNodes, inSyncNodes }) => ({
         partitionIndex: partition,
         errorCode: advertisedLeader === null ? KAFKA_ERROR.LEADER_NOT_AVAILABLE : KAFKA_ERROR.NONE,
         leaderId: advertisedLeader ?? NO_LEADER,
-        leaderEpoch: leaderEpochOf(segmentId),
+        leaderEpoch,
         replicaNodes,
         isrNodes: inSyncNodes.filter((id) => aliveIds.has(id)),
         offlineReplicas: replicaNodes.filter((id) => !aliveIds.has(id)),

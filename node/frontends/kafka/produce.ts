@@ -14,7 +14,6 @@ import {
 } from '../../../protocol/recordBatch.ts';
 import { asWalrusError, type OnProduced, type Produced } from '../../log/append/appender.ts';
 import { isOffline } from '../../log/append/stall.ts';
-import type { Move } from '../../log/leaderMoves.ts';
 import type { TopicWriter } from '../../services/produceService.ts';
 import type { Services } from '../../services/services.ts';
 import { failureOf } from './call.ts';
@@ -90,7 +89,6 @@ export function produce(request: Request, call: KafkaCall): Promise<Response> {
 }
 
 async function appendAll(request: Request, call: KafkaCall): Promise<Response> {
-  const moves: Move[] = [];
   const responses = await new Promise<Written[]>((resolve) => {
     let pendingCount = 1;
     const onEnded = (): void => {
@@ -100,15 +98,11 @@ async function appendAll(request: Request, call: KafkaCall): Promise<Response> {
     // All appends begin in this turn, in which the request's bytes are valid.
     const written = request.topicData.map((topic) => {
       pendingCount += topic.partitionData.length;
-      return appendToTopic(topic, { request, call, moves, onEnded });
+      return appendToTopic(topic, { request, call, onEnded });
     });
     onEnded();
   });
-  if (request.acks !== 0) {
-    if (moves.length === 0) return { responses };
-    const nodeEndpoints = call.services.node.moves.listEndpoints(moves, call.principal.listener);
-    return { responses, nodeEndpoints };
-  }
+  if (request.acks !== 0) return { responses };
   const rejected = responses.flatMap((topic) => topic.partitionResponses).find(isFailed);
   // The only way to tell the producer is to close the connection, as Kafka does.
   if (rejected !== undefined)
@@ -130,8 +124,6 @@ interface Written {
 interface Writing {
   readonly request: Request;
   readonly call: KafkaCall;
-  /** The moves that its response names. */
-  readonly moves: Move[];
   /** One of its partitions has its response. */
   readonly onEnded: () => void;
 }
@@ -158,7 +150,7 @@ function appendToTopic(
     };
     const done: OnProduced = (result) => {
       if (result instanceof WalrusError) respond(failed(write, result, writer, call));
-      else respond(acknowledge(write, result, writing));
+      else respond(acknowledge(write, result, call));
     };
     try {
       writer ??= call.services.produce.writer(
@@ -178,31 +170,24 @@ function appendToTopic(
 }
 
 /** O9. Returns null if the batch is to be appended. */
-function rejectIfMoved(write: Write, { request, call, moves }: Writing): Partition | null {
+function rejectIfMoved(write: Write, { request, call }: Writing): Partition | null {
   if (write.sequence === null || request.acks === 0) return null;
   const move = call.session.produceRedirects.findRejection(write, write.sequence, call);
   if (move === null) return null;
-  const { currentLeader, hasNewEpoch } = move;
-  const rejection = {
+  return {
     index: write.partition,
     baseOffset: -1,
     errorCode: KAFKA_ERROR.NOT_LEADER_OR_FOLLOWER,
-    errorMessage: `The partition has moved to node ${currentLeader.leaderId}`,
+    errorMessage: `The partition has moved to node ${move.currentLeader.leaderId}`,
   };
-  // A client may know this epoch with another leader, so only a refresh can correct it.
-  if (!hasNewEpoch) return rejection;
-  moves.push(move);
-  return { ...rejection, currentLeader };
 }
 
-function acknowledge(write: Write, produced: Produced, { call, moves }: Writing): Partition {
+function acknowledge(write: Write, produced: Produced, call: KafkaCall): Partition {
   const response = stored(write.partition, produced);
-  if (write.sequence === null || identifyLibrary(call) === null)
+  if (write.sequence === null || identifyLibrary(call.principal) === null)
     call.services.node.fragileProducers.noteWrite(call.session);
   const move = call.session.produceRedirects.findAnnouncement(write, write.sequence, call);
-  if (move === null) return response;
-  moves.push(move);
-  return { ...response, currentLeader: move.currentLeader };
+  return move === null ? response : { ...response, currentLeader: move.currentLeader };
 }
 
 function stored(index: number, { batches, logStartOffset }: Produced): Partition {

@@ -2,10 +2,11 @@
 import { innerMap } from '../../../base/innerMap.ts';
 import type { NodeId, SegmentId } from '../../../base/units.ts';
 import type { ServerContext } from '../../server/serverContext.ts';
+import { type Availability, findDesignatedLeader } from '../../state/availability.ts';
 import type { MetadataChange } from '../../state/change.ts';
 import { isUnsealed } from '../../state/queries.ts';
 import type { SegmentRecord } from '../../state/types.ts';
-import { advertisedLeaderOf, designatedLeaderOf } from '../advertisedLeader.ts';
+import { advertisedLeaderOf } from '../advertisedLeader.ts';
 import type { PartitionName } from '../router.ts';
 
 /** Nodes learn of a new leader within this time of each other: a few heartbeats. */
@@ -21,8 +22,8 @@ export interface Tenure {
   readonly sinceMs: number;
   /** The nodes that clients may have written through before. */
   readonly formers: readonly NodeId[];
-  /** The last segment of the tenure before; null if this process has seen none. */
-  readonly formerSegmentId: SegmentId | null;
+  /** Whether this process has seen the tenure before. */
+  readonly isMove: boolean;
 }
 
 export class LeaderHistory {
@@ -30,7 +31,7 @@ export class LeaderHistory {
   readonly #startMs: number;
   /** By topic and partition, until the topic is deleted. */
   readonly #tenures = new Map<string, Map<number, Tenure>>();
-  readonly #lastSegmentIds = new WeakMap<Tenure, SegmentId>();
+  #availability: Availability | null = null;
   /** The segments whose leader may change with the locks of a queue. */
   readonly #watched = new Set<SegmentId>();
 
@@ -52,19 +53,21 @@ export class LeaderHistory {
     return this.#context.clock.monotonicMs() - sinceMs < HANDOVER_MS_MAX ? formers : [];
   }
 
-  #onApplied({ isRestored, topics, segments }: MetadataChange): void {
+  #onApplied({ isRestored, isConfigChanged, topics, segments }: MetadataChange): void {
     const metadata = this.#context.parts.metadata.state;
     for (const name of isRestored ? this.#tenures.keys() : topics) {
       if (!metadata.topics.has(name)) this.#tenures.delete(name);
     }
-    if (isRestored) this.#observeAll();
+    if (isRestored || isConfigChanged || metadata.availability !== this.#availability)
+      this.#observeAll();
     const ids = [...segments, ...this.#watched];
     this.#watched.clear();
     for (const id of ids) this.#observe(metadata.segments.get(id));
   }
 
   #observeAll(): void {
-    const { unsealedByLeader, segments } = this.#context.parts.metadata.state;
+    const { unsealedByLeader, segments, availability } = this.#context.parts.metadata.state;
+    this.#availability = availability;
     for (const ids of unsealedByLeader.values()) {
       for (const id of ids) this.#observe(segments.get(id));
     }
@@ -79,7 +82,7 @@ export class LeaderHistory {
     if (!parts.metadata.state.shares.isConsumed(segment)) return false;
     const isRecent =
       last?.leader !== leader || clock.monotonicMs() - last.sinceMs < LATE_LOCK_MS_MAX;
-    return isRecent || leader !== designatedLeaderOf(segment, parts.session);
+    return isRecent || leader !== findDesignatedLeader(segment, parts.session.statusOf);
   }
 
   #observe(segment: SegmentRecord | undefined): void {
@@ -88,9 +91,8 @@ export class LeaderHistory {
     const last = tenures.get(segment.partition);
     const leader = advertisedLeaderOf(segment, this.#context.parts);
     if (this.#dependsOnLocks(segment, leader, last)) this.#watched.add(segment.segmentId);
-    const tenure = last?.leader === leader ? last : this.#beginTenure(segment, leader, last);
-    tenures.set(segment.partition, tenure);
-    this.#lastSegmentIds.set(tenure, segment.segmentId);
+    if (last?.leader !== leader)
+      tenures.set(segment.partition, this.#beginTenure(segment, leader, last));
   }
 
   #beginTenure(segment: SegmentRecord, leader: NodeId | null, last: Tenure | undefined): Tenure {
@@ -101,7 +103,7 @@ export class LeaderHistory {
       leader,
       sinceMs: last === undefined ? this.#startMs : this.#context.clock.monotonicMs(),
       formers: [...new Set(earlier)].filter((id) => id !== null).filter((id) => id !== leader),
-      formerSegmentId: (last && this.#lastSegmentIds.get(last)) ?? null,
+      isMove: last !== undefined,
     };
   }
 }

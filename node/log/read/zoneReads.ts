@@ -102,7 +102,7 @@ export class ZoneReads {
       return (
         node?.zone === zone &&
         node.diskId === diskId &&
-        session.stayingNodeIds.has(nodeId) &&
+        session.statusOf(nodeId) === 'Staying' &&
         !session.damagedNodes(segment.segmentId).includes(nodeId)
       );
     })?.nodeId;

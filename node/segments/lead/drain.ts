@@ -73,6 +73,11 @@ export class Drain {
     return this.#isDraining;
   }
 
+  /** For how long this node has been draining; 0 while it is not. */
+  get durationMs(): number {
+    return this.#isDraining ? this.#options.clock.monotonicMs() - this.#sinceMs : 0;
+  }
+
   /** Sets how a drain learns whether Kafka workers run jobs from this node. */
   waitForJobs(hasRunningJobs: () => boolean): void {
     this.#hasRunningJobs = hasRunningJobs;
@@ -165,11 +170,15 @@ export class Drain {
   get isHandingOver(): boolean {
     if (this.isLeaderless || this.#options.session.aliveNodeIds.size <= 1) return false;
     const { hasSuccessor } = this;
-    // Until the metadata leader knows of the drain, this node stays a coordinator and may get
-    // segments.
-    if (hasSuccessor && this.#options.session.stayingNodeIds.has(this.#options.identity.nodeId))
-      return true;
+    if (hasSuccessor && !this.#isAnnounced) return true;
     return [...this.#led()].some((id) => hasSuccessor || this.#ledAtStop.has(id));
+  }
+
+  /** Until the drain is known, this node stays a coordinator and a leader, and may get segments. */
+  get #isAnnounced(): boolean {
+    const { session, identity } = this.#options;
+    const { nodeId } = identity;
+    return !session.stayingNodeIds.has(nodeId) && session.statusOf(nodeId) !== 'Staying';
   }
 
   /**

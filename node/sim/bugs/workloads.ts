@@ -140,9 +140,9 @@ export const WORKLOAD_BUGS: readonly PlantedBug[] = [
     seeds: 20,
     changes: [
       {
-        file: 'node/log/advertisedLeader.ts',
-        find: 'host ?? designatedLeaderOf',
-        replace: 'designatedLeaderOf',
+        file: 'node/state/availability.ts',
+        find: 'host ?? findDesignatedLeader',
+        replace: 'findDesignatedLeader',
       },
     ],
   },

@@ -91,6 +91,7 @@ describe('encodeCommand() and decodeCommand()', () => {
       SetReplication: 57,
       SetCapacity: 58,
       SetZone: 59,
+      SetAvailability: 150,
       RestoreReplicas: 60,
       StopAwaiting: 61,
       StartShares: 75,

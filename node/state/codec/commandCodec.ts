@@ -115,6 +115,7 @@ export const COMMAND_NUMBERS = {
   UpdateMirrors: 92,
   AcceptLoss: 111,
   DeclarePolicies: 112,
+  SetAvailability: 150,
 } as const satisfies Record<CommandType, number>;
 
 const TYPES_BY_NUMBER: ReadonlyMap<number, CommandType> = new Map(

@@ -23,6 +23,7 @@ import { LIMIT_CHANGES } from '../../../base/access/userLimitFields.ts';
 import type { CommandOf, CommandType, SealExpectation } from '../commands.ts';
 import { TIERING_COMMAND_FIELDS } from '../tiering/fields.ts';
 import {
+  AVAILABILITY_FIELDS,
   COMPACTION_FIELDS,
   CONFIG,
   DIGEST,
@@ -233,6 +234,7 @@ export const COMMAND_FIELDS: {
   UpdateMirrors: struct({ changes: list(MIRROR_CHANGE), nowMs: u64 }),
   SetReplication: struct({ topic: TOPIC, factor: u8, isAutomatic: bool }),
   ...TIERING_COMMAND_FIELDS,
+  SetAvailability: struct(AVAILABILITY_FIELDS),
   SetZone: struct({ nodeId: NODE_ID, zone: text }),
   SetCapacity: struct({ heapBytes: u64 }),
   Transact: struct({ steps: list(STEP), nowMs: u64 }),

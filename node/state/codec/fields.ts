@@ -86,3 +86,5 @@ export const PLAN = struct({
   leaderBootEpoch: u64,
   ensemble: PLACES,
 });
+
+export const AVAILABILITY_FIELDS = { drainingIds: list(NODE_ID), downIds: list(NODE_ID) } as const;

@@ -5,7 +5,7 @@
  * | at      | size | field                                               |
  * |--------:|-----:|-----------------------------------------------------|
  * |       0 |    4 | magic, 0x534d5257 ("WRMS")                          |
- * |       4 |    2 | snapshot version: 3 to 10 at feature levels 1 to 8  |
+ * |       4 |    2 | snapshot version: 3 to 11 at feature levels 1 to 9  |
  * |       6 |      | sections in order: docs/metadata-format.md          |
  * | end - 4 |    4 | CRC-32C of everything before                        |
  *
@@ -29,6 +29,7 @@ import {
   LEVEL_6_VERSION,
   LEVEL_7_VERSION,
   LEVEL_8_VERSION,
+  LEVEL_9_VERSION,
   RELEASED_VERSION,
 } from './snapshotVersions.ts';
 
@@ -46,6 +47,7 @@ const VERSIONS = [
   LEVEL_6_VERSION,
   LEVEL_7_VERSION,
   LEVEL_8_VERSION,
+  LEVEL_9_VERSION,
 ];
 
 /**
@@ -54,7 +56,7 @@ const VERSIONS = [
  */
 export function snapshotSlices(state: MutableMetadata): Generator<Uint8Array> {
   // Until the level is raised, nodes of earlier releases also read it.
-  const version = VERSIONS[state.featureLevel - 1] ?? LEVEL_8_VERSION;
+  const version = VERSIONS[state.featureLevel - 1] ?? LEVEL_9_VERSION;
   return framed(sectionSlices(state, version), version);
 }
 
@@ -93,7 +95,7 @@ export function* decodeInSlices(bytes: Uint8Array): Sliced<MutableMetadata> {
     throw new WalrusError(
       'UNSUPPORTED_VERSION',
       `Cannot read a metadata snapshot of version ${version}: this build knows ` +
-        `${RELEASED_VERSION} to ${LEVEL_8_VERSION}; run the version that the other nodes run`,
+        `${RELEASED_VERSION} to ${LEVEL_9_VERSION}; run the version that the other nodes run`,
     );
   }
   const end = bytes.length - CRC_BYTES;

@@ -33,6 +33,7 @@ import type { SegmentId } from '../../../base/units.ts';
 import { sortedInSlices } from '../../../base/scheduling/sliced.ts';
 import type { Sliced } from '../../../base/scheduling/sliced.ts';
 import { sortedRules } from '../accessRules.ts';
+import { ALL_STAYING } from '../availability.ts';
 import type { MutableMetadata, MutableTopic } from '../mutableMetadata.ts';
 import { type GroupConfigRecord, type ShareProgress, shareKey } from '../shares.ts';
 import { GARBAGE, NO_TIERING, REMOTE_LOG, TIERING } from '../tiering/fields.ts';
@@ -49,6 +50,7 @@ import type {
   StoredUser,
 } from '../types.ts';
 import {
+  AVAILABILITY_FIELDS,
   COMPACTION_FIELDS,
   CONFIG,
   I32,
@@ -73,6 +75,7 @@ import {
   LEVEL_4_VERSION,
   LEVEL_5_VERSION,
   LEVEL_6_VERSION,
+  LEVEL_9_VERSION,
 } from './snapshotVersions.ts';
 import { TRANSACTIONAL_ID } from './transactionFields.ts';
 import { topicMirrorField } from '../../../base/cluster/mirrors.ts';
@@ -116,6 +119,8 @@ const HOSTS = since(LEVEL_3_VERSION, list(struct({ nodeId: NODE_ID, host: text }
 const NODE_IDS = since(LEVEL_4_VERSION, list(NODE_ID), []);
 const STORE = since(LEVEL_4_VERSION, TIERING, NO_TIERING);
 const HEAP_BYTES = since(LEVEL_4_VERSION, u64, 0);
+const AVAILABILITY = since(LEVEL_9_VERSION, struct(AVAILABILITY_FIELDS), ALL_STAYING);
+const LEADERS_CHANGED = since(LEVEL_9_VERSION, optional(SEGMENT_ID), undefined);
 const LEAVING = struct({ nodeId: NODE_ID, sinceMs: u64 });
 
 const MOVE = struct({ segmentId: SEGMENT_ID, from: PLACE, to: PLACE });
@@ -362,6 +367,8 @@ function writeCluster(writer: ByteWriter, state: MutableMetadata, version: numbe
   STORE.write(writer, state.tiering, version);
   writePolicies(writer, state, version);
   state.missingMirrors.write(writer, version);
+  AVAILABILITY.write(writer, state.availability, version);
+  LEADERS_CHANGED.write(writer, state.leadersChangedId, version);
 }
 
 function readCluster(reader: ByteReader, state: MutableMetadata, version: number): SegmentId {
@@ -386,6 +393,8 @@ function readCluster(reader: ByteReader, state: MutableMetadata, version: number
     state.tiering = STORE.read(reader, version);
     readPolicies(reader, state, version);
     state.missingMirrors.read(reader, version);
+    state.availability = AVAILABILITY.read(reader, version);
+    state.leadersChangedId = LEADERS_CHANGED.read(reader, version);
   }
   return nextSegmentId;
 }

@@ -31,6 +31,9 @@ export function registerNode(state: MutableMetadata, command: Registration): App
   if (refusal !== null) return refusal;
   const { diskId, nodeId } = node;
   const boot = { bootEpoch, bootNonce, sessionTimeoutMs };
+  // The locks of the earlier boot no longer make it a leader (Q5).
+  const isRestart = state.disks.get(diskId)?.bootEpoch === bootEpoch - 1;
+  if (isRestart && state.shares.count > 0) state.beginLeaderEpoch();
   state.putDisk({ diskId, nodeId, ...boot, state: 'REGISTERED' });
   if (node.zone !== '') state.assignedZones.delete(nodeId);
   const assigned = state.assignedZones.has(nodeId) ? state.nodes.get(nodeId)?.zone : undefined;

@@ -1,10 +1,12 @@
 /** The commands of share groups, and AlterGroupConfigs. */
 import { quoted } from '../../../base/text/quoting.ts';
 import type { ApplyResult } from '../applyResult.ts';
+import { findAdvertisedLeader, getStatus } from '../availability.ts';
 import type { CommandOf } from '../commands.ts';
 import { groupRecordOf, hasGroup } from '../groupQueries.ts';
 import { MAX_FAILED_PER_SHARE, maxFailedRecordsAt, maxGroupsAt } from '../limits.ts';
 import type { MutableMetadata } from '../mutableMetadata.ts';
+import { unsealedSegment } from '../queries.ts';
 import { done, refuse } from '../result.ts';
 import {
   type ShareCommand,
@@ -37,9 +39,19 @@ export function applyShareCommand(state: MutableMetadata, command: ShareCommand)
 /** Removes progress, and the groups that have nothing else. */
 export function removeShares(state: MutableMetadata, shares: readonly ShareName[]): void {
   for (const name of shares) {
-    state.shares.set(name, null);
+    putShare(state, name, null);
     if (!hasGroup(state, name.group)) state.groupRecords.delete(name.group);
   }
+}
+
+/** Locks can keep an advertised leader (Q5), so their end may need a new epoch. */
+function putShare(state: MutableMetadata, name: ShareName, progress: ShareProgress | null): void {
+  const segment = unsealedSegment(state, name.topic, name.partition);
+  const findLeader = (): number | null | undefined =>
+    segment && findAdvertisedLeader(state, segment, (id) => getStatus(state.availability, id));
+  const before = findLeader();
+  state.shares.set(name, progress);
+  if (findLeader() !== before) state.beginLeaderEpoch();
 }
 
 /** Removes the stamp of an idle group. */
@@ -76,7 +88,7 @@ function startShares(state: MutableMetadata, command: CommandOf<'StartShares'>):
   for (const { partition, offset: nextOffset } of starts) {
     const name = { group, topic, partition };
     if (resetsSince === null && state.shares.get(name) !== undefined) continue;
-    state.shares.set(name, {
+    putShare(state, name, {
       ...name,
       changedAt: state.lastApplied,
       writeId: '',
@@ -127,7 +139,7 @@ function updateShare(
   const { writeId, nextOffset } = update;
   const next = { ...present, changedAt: state.lastApplied, writeId, nextOffset, pending };
   if (isWellFormed(next))
-    state.shares.set(next, 'kept' in update ? withFailures(state, next, update) : next);
+    putShare(state, next, 'kept' in update ? withFailures(state, next, update) : next);
   noteUse(state, update.group);
 }
 

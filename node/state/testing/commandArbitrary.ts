@@ -406,6 +406,11 @@ const BY_TYPE: { readonly [T in CommandType]: fc.Arbitrary<Command> } = {
     isAutomatic: fc.boolean(),
   }),
   ...TIERING_ARBITRARIES,
+  SetAvailability: fc.record({
+    ...typed('SetAvailability'),
+    drainingIds: fc.array(aNode),
+    downIds: fc.array(aNode),
+  }),
   SetZone: fc.record({ ...typed('SetZone'), nodeId: aNode, zone: text }),
   DeclarePolicies: fc.record({
     ...typed('DeclarePolicies'),

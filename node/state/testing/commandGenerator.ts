@@ -529,6 +529,13 @@ const MAKERS: {
       isAutomatic: chance(generator.random, 0.2),
     }),
   ],
+  SetAvailability: [
+    1,
+    ({ random }) => {
+      const some = () => [nodeId(between(random, 1, NODES))].filter(() => chance(random, 0.5));
+      return { type: 'SetAvailability', drainingIds: some(), downIds: some() };
+    },
+  ],
   SetZone: [
     1,
     ({ random }) => ({ type: 'SetZone', nodeId: nodeId(between(random, 1, NODES)), zone: 'z' }),

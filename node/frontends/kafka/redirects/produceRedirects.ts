@@ -3,7 +3,8 @@
  *
  * librdkafka takes the new leader from a successful response. The other libraries need an error,
  * which only batches with sequence numbers get: any other would be overtaken before its retry.
- * franz-go gets none, since it alone can use sequence numbers without retrying.
+ * franz-go gets none, since it alone can use sequence numbers without retrying. No response has an
+ * address: a proxy may rewrite only those in Metadata.
  */
 import {
   BATCH_HEADER_BYTES,
@@ -12,15 +13,26 @@ import {
   producerEpochOf,
   producerIdOf,
 } from '../../../../protocol/recordBatch.ts';
+import type { ProducerConnection } from '../../../log/append/handovers.ts';
 import { DISAGREEMENT_MS_MAX } from '../../../log/append/leaderHistory.ts';
 import type { Tenure } from '../../../log/append/leaderHistory.ts';
 import type { Move } from '../../../log/leaderMoves.ts';
 import type { PartitionName } from '../../../log/router.ts';
 import { sequenceAfter } from '../../../replication/producerEntry.ts';
-import { type RedirectCall, identifyLibrary, mayRedirect } from './clientLibrary.ts';
+import type { Principal } from '../../../security/principal.ts';
+import type { Services } from '../../../services/services.ts';
+import { identifyLibrary } from './clientLibrary.ts';
 
 /** The first version of Produce whose response can name a leader (KIP-951). */
 const FIRST_WITH_LEADER = 10;
+
+/** What redirects need of a `KafkaCall`, whose session holds them. */
+interface RedirectCall {
+  readonly services: Services;
+  readonly principal: Principal;
+  readonly session: ProducerConnection;
+  readonly version: number;
+}
 
 /** A batch's place among those of its producer. */
 export interface BatchSequence {
@@ -55,7 +67,7 @@ export class ProduceRedirects {
    */
   findRejection(name: PartitionName, batch: BatchSequence, call: RedirectCall): Move | null {
     const move = call.services.node.moves.find(name);
-    if (move === null || !mayRedirect(call) || !needsRejection(call)) return null;
+    if (move === null || !needsRejection(call)) return null;
     const previous = this.#rejected.get(move.tenure);
     const isRejected = previous === undefined || (previous !== null && follows(batch, previous));
     this.#rejected.set(move.tenure, isRejected ? batch : null);
@@ -73,7 +85,7 @@ export class ProduceRedirects {
   ): Move | null {
     const { node, context } = call.services;
     const move = node.moves.find(name);
-    if (move === null || !mayRedirect(call) || !readsAnnouncements(call)) return null;
+    if (move === null || !readsAnnouncements(call)) return null;
     if (batch === null && !node.isCaughtUp(call.session)) return null;
     const nowMs = context.clock.monotonicMs();
     const atMs = this.#announceAtMs.get(move.tenure) ?? nowMs + DISAGREEMENT_MS_MAX;
@@ -88,7 +100,7 @@ export class ProduceRedirects {
    */
   excusesGap(name: PartitionName, batch: BatchSequence, call: RedirectCall): boolean {
     const tenure = call.services.node.moves.findRecentTenure(name);
-    if (tenure === null || identifyLibrary(call) !== 'java') return false;
+    if (tenure === null || identifyLibrary(call.principal) !== 'java') return false;
     const highest = this.#excused.get(tenure);
     if (highest !== undefined && isSameProducer(batch, highest) && batch.first <= highest.first)
       return false;
@@ -97,12 +109,14 @@ export class ProduceRedirects {
   }
 }
 
+/** The field is tagged, and @platformatic/kafka 1.x cannot skip such fields. */
 function readsAnnouncements(call: RedirectCall): boolean {
-  return call.version >= FIRST_WITH_LEADER && identifyLibrary(call) === 'librdkafka';
+  return call.version >= FIRST_WITH_LEADER && identifyLibrary(call.principal) === 'librdkafka';
 }
 
 function needsRejection(call: RedirectCall): boolean {
-  return !readsAnnouncements(call) && identifyLibrary(call) !== 'franz-go';
+  const library = identifyLibrary(call.principal);
+  return library === 'java' || (library === 'librdkafka' && !readsAnnouncements(call));
 }
 
 function isSameProducer(a: BatchSequence, b: BatchSequence): boolean {

@@ -1,13 +1,10 @@
 /** Kafka clients are told of a new leader in a way that their library survives (O9). */
 import { describe, expect, test } from '@jest/globals';
-import { SILENT } from '../../../../base/system/log.ts';
 import { KAFKA_ERROR as K } from '../../../../protocol/kafka/errors.ts';
 import { KAFKA_APIS } from '../../../../protocol/kafka/messages/index.ts';
 import { stampProducer } from '../../../../protocol/producerStamp.ts';
 import { keyedBatch } from '../../../compaction/testing/keyedBatches.ts';
 import type { ServerLimits } from '../../../server/serverContext.ts';
-import { SimKafkaClient } from '../../../sim/simKafkaClient.ts';
-import { announceListeners } from '../../../start/ownListeners.ts';
 import { unsealedSegment } from '../../../state/queries.ts';
 import { ConfiguredCluster } from '../../../testing/configuredCluster.ts';
 import { ZONE_REDIRECT_INTERVAL_MS } from './fetchRedirects.ts';
@@ -17,14 +14,20 @@ const JAVA = 'apache-kafka-java';
 /** The records that each test begins with. They fill one segment. */
 const END = 10;
 const MOVED = K.NOT_LEADER_OR_FOLLOWER;
+const SERVED = { errorCode: 0, currentLeader: { leaderId: -1 } };
 
 /** A partition whose leader `former` is replaced by `move`. */
-async function start(nodeCount = 3, limits: Partial<ServerLimits> = {}) {
+async function start(
+  nodeCount = 3,
+  limits: Partial<ServerLimits> = {},
+  getZone: (nodeId: number) => string = () => 'a',
+) {
   const world = new ConfiguredCluster(nodeCount, {
     limits,
     config: { metadataVoters: 3, maxSegmentEntries: END },
   });
-  for (const machine of world.cluster.machines) machine.location = { zone: 'a', host: '' };
+  for (const machine of world.cluster.machines)
+    machine.location = { zone: getZone(machine.nodeId), host: '' };
   await world.start();
   await world.run(2000);
   const { name, topicId } = await world.create({});
@@ -56,28 +59,28 @@ async function start(nodeCount = 3, limits: Partial<ServerLimits> = {}) {
         topicData: [{ name, partitionData: [{ records }] }],
       };
       const { responses, nodeEndpoints } = await world.wait(client.call(Produce, version, request));
-      return { ...responses[0]!.partitionResponses[0]!, nodeEndpoints };
+      expect(nodeEndpoints).toEqual([]); // a proxy may not rewrite them
+      return responses[0]!.partitionResponses[0]!;
     };
     const sendAll = async (...sequences: (number | null)[]) => {
       const codes = [];
       for (const sequence of sequences) codes.push((await send(sequence)).errorCode);
       return codes;
     };
-    const fetch = async (fetchOffset = END, rackId = '') => {
-      const topics = [{ topicId, partitions: [{ fetchOffset, partitionMaxBytes: 1000 }] }];
+    const fetch = async (fetchOffset = END, rackId = '', version = 16) => {
+      const topics = [
+        { topic: name, topicId, partitions: [{ fetchOffset, partitionMaxBytes: 1000 }] },
+      ];
       const { responses, nodeEndpoints } = await world.wait(
-        client.call(Fetch, 16, { topics, rackId }),
+        client.call(Fetch, version, { topics, rackId }),
       );
-      return { ...responses[0]!.partitions[0]!, nodeEndpoints };
+      expect(nodeEndpoints).toEqual([]);
+      return responses[0]!.partitions[0]!;
     };
     return { send, sendAll, fetch };
   }
 
   return { world, name, fill, former, move, connect };
-}
-
-function endpointsOf({ leaderId }: { leaderId: number }) {
-  return [{ nodeId: leaderId, host: `node-${leaderId}`, port: 9091, rack: 'a' }];
 }
 
 describe('a producer', () => {
@@ -97,23 +100,6 @@ describe('a producer', () => {
     expect(await client.send(3)).toMatchObject({ errorCode: 0, baseOffset: END + 3 });
   });
 
-  test('is told the new leader only with an epoch that the former one never had', async () => {
-    const { world, former, move, connect } = await start();
-    const currentLeader = await move();
-    expect(await (await connect(JAVA)).send(0)).toMatchObject({
-      errorCode: MOVED,
-      currentLeader,
-      nodeEndpoints: endpointsOf(currentLeader),
-    });
-    former.parts!.drain.end();
-    await world.run(2000);
-    const client = await connect(JAVA, world.connect(currentLeader.leaderId - 1));
-    expect(await client.send(0)).toMatchObject({
-      errorCode: MOVED,
-      currentLeader: { leaderId: -1 },
-    });
-  });
-
   test.each([JAVA, 'kgo', 'librdkafka'])(
     'of %s without idempotence gets no error',
     async (name) => {
@@ -131,11 +117,10 @@ describe('a producer', () => {
       const currentLeader = await move();
       const client = await connect('confluent-kafka-python');
       const send = (sequence: number) => client.send(isIdempotent ? sequence : null);
-      expect(await send(0)).toMatchObject({ errorCode: 0, nodeEndpoints: [] });
+      expect(await send(0)).toMatchObject(SERVED);
       await world.run(1000);
-      const nodeEndpoints = endpointsOf(currentLeader);
-      expect(await send(1)).toMatchObject({ errorCode: 0, currentLeader, nodeEndpoints });
-      expect(await send(2)).toMatchObject({ errorCode: 0, nodeEndpoints: [] });
+      expect(await send(1)).toMatchObject({ errorCode: 0, currentLeader });
+      expect(await send(2)).toMatchObject(SERVED);
     },
   );
 
@@ -153,7 +138,10 @@ describe('a producer', () => {
     const [first, , last] = await world.wait(
       Promise.all([send(), connection.call(Metadata, 9, {}), send()]),
     );
-    expect([first.nodeEndpoints.length, last.nodeEndpoints.length]).toEqual([0, 1]);
+    const isTold = [first, last].map(
+      ({ responses }) => responses[0]!.partitionResponses[0]!.currentLeader.leaderId > 0,
+    );
+    expect(isTold).toEqual([false, true]);
   });
 
   test('of Java may retry a batch that has overtaken another, but a real gap is reported', async () => {
@@ -168,19 +156,42 @@ describe('a producer', () => {
 describe('a consumer', () => {
   test('is redirected once, after it has read the history on this node', async () => {
     const { move, connect } = await start();
-    const currentLeader = await move();
-    const client = await connect(JAVA);
+    await move();
+    const client = await connect('any-library');
     expect((await client.fetch(0)).errorCode).toBe(0);
-    const nodeEndpoints = endpointsOf(currentLeader);
-    expect(await client.fetch()).toMatchObject({ errorCode: MOVED, currentLeader, nodeEndpoints });
-    expect(await client.fetch()).toMatchObject({ errorCode: 0, nodeEndpoints: [] });
+    // @platformatic/kafka 1.x cannot skip the tagged field that would name the leader.
+    expect(await client.fetch()).toMatchObject({ ...SERVED, errorCode: MOVED });
+    expect(await client.fetch()).toMatchObject(SERVED);
   });
 
-  test('stays with a replica in its zone', async () => {
+  test('with a Fetch before version 12 is served by the former leader', async () => {
     const { move, connect } = await start();
     await move();
-    expect((await (await connect(JAVA)).fetch(END, 'a')).errorCode).toBe(0);
+    expect((await (await connect(JAVA)).fetch(END, '', 11)).errorCode).toBe(0);
   });
+
+  test('stays with a replica in its zone until that node drains', async () => {
+    const { world, name, connect } = await start();
+    const { nodeId } = unsealedSegment(world.metadata, name, 0)!.ensemble[2]!;
+    const client = await connect(JAVA, world.connect(nodeId - 1));
+    await world.run(2000);
+    expect((await client.fetch(0, 'a')).errorCode).toBe(0);
+    world.cluster.machines[nodeId - 1]!.parts!.drain.begin();
+    await world.run(1000);
+    expect((await client.fetch(0, 'a')).errorCode).toBe(MOVED);
+  });
+
+  test.each([11, 12])(
+    'with Fetch %d is sent to a replica only if it can return',
+    async (version) => {
+      const { world, name, connect } = await start(3, {}, (nodeId) => `zone-${nodeId}`);
+      const { nodeId } = unsealedSegment(world.metadata, name, 0)!.ensemble[1]!;
+      const { preferredReadReplica } = await (
+        await connect('')
+      ).fetch(0, `zone-${nodeId}`, version);
+      expect(preferredReadReplica).toBe(version === 11 ? -1 : nodeId);
+    },
+  );
 
   test('leaves a node in its zone that has no replica', async () => {
     const { world, name, fill, connect } = await start(4);
@@ -196,13 +207,17 @@ describe('a consumer', () => {
   });
 });
 
-test.each(['', 'sarama'])('the library "%s" is served by the former leader', async (name) => {
-  const { move, connect } = await start();
-  await move();
-  const client = await connect(name);
-  expect(await client.sendAll(0, null)).toEqual([0, 0]);
-  expect((await client.fetch()).errorCode).toBe(0);
-});
+test.each(['', 'sarama', 'platformatic-kafka'])(
+  'a producer of "%s" is never told of a move',
+  async (name) => {
+    const { world, move, connect } = await start();
+    await move();
+    const client = await connect(name);
+    expect(await client.send(0)).toMatchObject(SERVED);
+    await world.run(2000);
+    expect(await client.send(null)).toMatchObject(SERVED);
+  },
+);
 
 test('any node serves a partition that has not moved', async () => {
   const { world, fill, connect } = await start();
@@ -216,57 +231,15 @@ test('any node serves a partition that has not moved', async () => {
   }
 });
 
-test("a redirect has the address of the client's listener", async () => {
-  const { world, former, move, connect } = await start();
-  const { nodeId, clock, parts } = world.cluster.machines[(await move()).leaderId - 1]!;
-  const addresses = [{ listener: 'outside', address: 'next.example:9094' }];
-  const context = { clock: clock!, logger: SILENT, metadata: parts!.metadata };
-  await world.wait(announceListeners({ nodeId, names: ['outside'], addresses }, context));
-  await world.run(500);
-  const { streams, servers } = world.clients;
-  streams.listen('former:9094', former.process!, (each) =>
-    servers.get(former)!.accept(each, 'outside'),
-  );
-  const client = await connect(JAVA, new SimKafkaClient(streams, 'former:9094'));
-  for (const { nodeEndpoints } of [await client.send(0), await client.fetch()])
-    expect(nodeEndpoints).toMatchObject([{ host: 'next.example', port: 9094 }]);
-});
-
 test.each([JAVA, 'kgo', 'librdkafka'])(
   'with redirectKafkaClients off, the former leader serves %s, and names no other',
   async (name) => {
     const { world, move, connect } = await start(3, { redirectKafkaClients: false });
     await move();
     const client = await connect(name);
-    const served = { errorCode: 0, currentLeader: { leaderId: -1 }, nodeEndpoints: [] };
-    expect(await client.send(0)).toMatchObject(served);
+    expect(await client.send(0)).toMatchObject(SERVED);
     await world.run(2000);
-    expect(await client.send(1)).toMatchObject(served);
-    expect(await client.fetch()).toMatchObject(served);
+    expect(await client.send(1)).toMatchObject(SERVED);
+    expect(await client.fetch()).toMatchObject(SERVED);
   },
 );
-
-test.each([
-  ['127.0.0.1', 'former.example', 0],
-  ['::1', 'former.example', 0],
-  ['::ffff:127.0.0.1', 'former.example', 0],
-  ['127.0.0.6', 'former.example', MOVED],
-  ['127.0.0.1', '127.0.0.1', MOVED],
-  ['::1', 'localhost', MOVED],
-])('a client at %s of a node that advertises %s gets code %i', async (from, host, errorCode) => {
-  const { world, former, move, connect } = await start();
-  const { nodeId, clock, parts } = former;
-  const addresses = [{ listener: 'outside', address: `${host}:9094` }];
-  const context = { clock: clock!, logger: SILENT, metadata: parts!.metadata };
-  await world.wait(announceListeners({ nodeId, names: ['outside'], addresses }, context));
-  await move();
-  const { streams, servers } = world.clients;
-  streams.listen('former:9094', former.process!, (each) =>
-    servers.get(former)!.accept(Object.assign(each, { remoteAddress: `${from}:5000` }), 'outside'),
-  );
-  const client = await connect(JAVA, new SimKafkaClient(streams, 'former:9094'));
-  expect([await client.send(0), await client.fetch()]).toMatchObject([
-    { errorCode },
-    { errorCode },
-  ]);
-});

@@ -1,0 +1,42 @@
+/** Keeps the metadata's record of available nodes up to date with their sessions (ADR 0480). */
+import { supports } from '../../../base/cluster/features.ts';
+import { isWalrusError } from '../../../base/errors.ts';
+import type { NodeId } from '../../../base/units.ts';
+import type { MetadataService } from '../../metadata/types.ts';
+import { type NodeStatus, getStatus } from '../../state/availability.ts';
+import type { Sessions } from './sessions.ts';
+
+export class AvailabilityRecorder {
+  readonly #metadata: MetadataService;
+  readonly #sessions: Sessions;
+  #isProposing = false;
+
+  constructor(metadata: MetadataService, sessions: Sessions) {
+    this.#metadata = metadata;
+    this.#sessions = sessions;
+  }
+
+  /** Proposes what has changed, one command at a time. */
+  async pass(): Promise<void> {
+    const { state } = this.#metadata;
+    if (this.#isProposing || !supports(state, 'recordedAvailability')) return;
+    const draining = this.#sessions.drainingNodeIds();
+    const statusOf = (id: NodeId): NodeStatus => {
+      if (!this.#sessions.isAlive(id)) return 'Down';
+      // After an election, a node counts as alive before it has been heard from.
+      if (this.#sessions.beatOf(id) === null) return getStatus(state.availability, id);
+      return draining.includes(id) ? 'Draining' : 'Staying';
+    };
+    const ids = [...state.nodes.keys()];
+    if (ids.every((id) => statusOf(id) === getStatus(state.availability, id))) return;
+    const { Draining: drainingIds = [], Down: downIds = [] } = Object.groupBy(ids, statusOf);
+    this.#isProposing = true;
+    try {
+      await this.#metadata.asLeader()({ type: 'SetAvailability', drainingIds, downIds });
+    } catch (error) {
+      if (!isWalrusError(error)) throw error; // the next pass, or the next leader, tries again
+    } finally {
+      this.#isProposing = false;
+    }
+  }
+}
