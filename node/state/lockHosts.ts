@@ -4,8 +4,8 @@ import type { NodeId } from '../../base/units.ts';
 import type { ShareName } from './shares.ts';
 import type { Metadata } from './types.ts';
 
-/** How long a planned move waits for those jobs. */
-export const RUNNING_JOBS_MS_MAX = 20_000;
+/** How long a drain or a decommission waits for those jobs, if their locks last that long. */
+export const RUNNING_JOBS_MS_MAX = 300_000;
 
 /** How the lock ids of one process begin. */
 export function lockPrefixOf(diskId: string, bootEpoch: number): string {

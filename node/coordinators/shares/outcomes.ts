@@ -10,6 +10,8 @@ import { type HeldRange, type ShareWindow, isLocked } from './shareWindow.ts';
 export const ABANDONED = 'abandoned';
 /** The label of records that wait for the delivery delay. `retryAtMs` is when that started. */
 export const DELAYED = 'delayed';
+/** The label of records that wait for the end of a lock whose worker has lost its leader. */
+const INTERRUPTED = 'interrupted';
 /** Workers also vanish for other reasons, so the first time makes no suspect. */
 const SUSPECT_DELIVERY_COUNT = 2;
 /** The next delivery count must fit into Kafka's int16. */
@@ -104,10 +106,13 @@ export function afterOutcome(
   };
 }
 
-/** A job whose leader has changed. Its delivery counts, but is never the last. */
+/**
+ * A job whose leader has changed. Its worker may still run it, so no other gets it until the lock
+ * ends. The delivery counts, but is never the last.
+ */
 export function interrupted(range: HeldRange): HeldRange {
   const deliveryCount = Math.min(range.deliveryCount, INTERRUPTED_COUNT_MAX);
-  return { ...range, state: 'Waiting', label: '', deliveryCount, retryAtMs: 0, dueMs: -Infinity };
+  return { ...range, state: 'Waiting', label: INTERRUPTED, deliveryCount };
 }
 
 function returned(range: HeldRange): HeldRange {
@@ -138,9 +143,10 @@ export function restoredRange(
   { settings, nowMs, wallMs }: ShareRules,
   hasSession: (lockId: string) => boolean,
 ): HeldRange {
+  const waitMsMax = stored.label === INTERRUPTED ? settings.lockMs : backoffMsOf(stored, settings);
   const leftMs =
     stored.state === 'Waiting'
-      ? Math.min(stored.retryAtMs - wallMs, backoffMsOf(stored, settings))
+      ? Math.min(stored.retryAtMs - wallMs, waitMsMax)
       : Math.min(Math.max(0, stored.retryAtMs - wallMs) + TAKEOVER_GRACE_MS, settings.lockMs);
   const isAlone = stored.label.endsWith(ALONE_SUFFIX);
   const range = { ...stored, dueMs: nowMs + leftMs, reason: '', isAlone };

@@ -18,7 +18,6 @@ import {
 import { asWalrusError } from '../../log/append/appender.ts';
 import type { LogProgress } from '../../log/read/progress.ts';
 import type { ServerContext } from '../../server/serverContext.ts';
-import { RUNNING_JOBS_MS_MAX } from '../../state/lockHosts.ts';
 import { partitionRecord } from '../../state/queries.ts';
 import { type ShareName, type ShareProgress, keptIn, startOffsetOf } from '../../state/shares.ts';
 import type { Metadata } from '../../state/types.ts';
@@ -32,6 +31,7 @@ import { type DeadLetters, type DeadRecord, deadRecordsOf } from './deadLetters.
 import { DeliveryDelay } from './deliveryDelay.ts';
 import { OpenDemand } from './demand.ts';
 import { FailureNotes, NO_FAILURES } from './failureNotes.ts';
+import { HandoverPause } from './handoverPause.ts';
 import {
   type ShareRules,
   afterOutcome,
@@ -45,7 +45,7 @@ import {
 import { pendingCountMaxOf } from './pendingLimit.ts';
 import { Selection } from './selection.ts';
 import { stepTowards } from './shareChanges.ts';
-import { isHandingOver, shareLeaderOf } from './shareLeader.ts';
+import { shareLeaderOf } from './shareLeader.ts';
 import { type ReadAllowance, ShareLog, type ShareReads } from './shareLog.ts';
 import { type ShareStore, withLockEnds } from './shareStore.ts';
 import { type HeldRange, ShareWindow, isLocked } from './shareWindow.ts';
@@ -96,7 +96,7 @@ export class SharePartition {
   #timer: Timer | null = null;
   #timerAtMs = Infinity;
   #isDeadLettering = false;
-  #handoverSinceMs = Infinity;
+  readonly #handover: HandoverPause;
   readonly #logThrottle = new LogThrottle(WARNING_INTERVAL_MS);
   #isClosed = false;
 
@@ -105,6 +105,7 @@ export class SharePartition {
     this.name = { group, topic, partition };
     this.#services = services;
     this.#stored = stored;
+    this.#handover = new HandoverPause(services.context, this.name);
     const rules = this.#rules();
     this.#window = new ShareWindow(
       nextOffset,
@@ -160,8 +161,7 @@ export class SharePartition {
   /** Locks available records. They may be sent only after `store`. */
   acquire({ lockId, state }: LockOwner, demand: OpenDemand): LockedDelivery | null {
     assert(!this.#isClosed, 'A closed share partition locks nothing');
-    if (state === 'InSession' && isHandingOver(this.#services.context.parts, this.name))
-      return null;
+    if (state === 'InSession' && this.#handover.isPaused) return null;
     const rules = this.#rules();
     const { ranges, records, isAlone } = this.#select(demand, rules);
     if (records.length === 0) return null;
@@ -368,15 +368,14 @@ export class SharePartition {
     this.#wake();
   }
 
-  /** Q5: a stuck worker does not keep the partition from moving. */
+  /** Q5: a worker that renews its lock forever does not keep its node from leaving. */
   #limitHandover(nowMs: number): void {
     const window = this.#window;
     const { parts, logger } = this.#services.context;
     const jobCount = window.counts.InSession;
-    const isAwaited = jobCount > 0 && isHandingOver(parts, this.name);
-    this.#handoverSinceMs = isAwaited ? Math.min(this.#handoverSinceMs, nowMs) : Infinity;
-    if (jobCount > 0) this.#tickAt(nowMs + HANDOVER_CHECK_MS);
-    if (nowMs - this.#handoverSinceMs < RUNNING_JOBS_MS_MAX) return;
+    if (jobCount === 0) return;
+    this.#tickAt(nowMs + HANDOVER_CHECK_MS);
+    if (!this.#handover.isOverdue) return;
     parts.bounds.note('RunningJobs');
     logger.log('warn', 'a leader moves before its jobs have finished', { ...this.name, jobCount });
     window.edit(0, Infinity, (range) => (range.state === 'InSession' ? interrupted(range) : range));

@@ -54,7 +54,7 @@ const BOUNDS = {
   },
   RunningJobs: {
     what: 'handed over a partition before its jobs had finished',
-    why: 'A planned move waits only for short jobs, so these were delivered again',
+    why: 'A stop waits for half of shutdownTimeout, and a drain for five minutes. These jobs are delivered again when their locks end',
     command: 'walrus queue list',
   },
   JobRetention: {
