@@ -381,7 +381,8 @@ class NodeProcess implements RunningNode, AdminNode {
     const reasons: string[] = [];
     if (this.#isStopping) reasons.push('The node is stopping');
     else if (this.#removal !== null) reasons.push(this.#removal.message);
-    else if (this.#node?.isRegistered !== true) reasons.push('The node is not registered yet');
+    else if (this.#node?.isRegistered !== true)
+      reasons.push(this.#node?.opening.progress ?? 'The node is not registered yet');
     else {
       const { storage, metadata } = this.#node.parts;
       if (storage.health.state === 'READ_ONLY') reasons.push(storage.health.error.message);

@@ -58,7 +58,8 @@ import { encodeRaftEnvelope } from './peers/raftEnvelope.ts';
 import { upkeepParts } from './start/upkeepParts.ts';
 import { MetadataStateMachine } from './state/metadataStateMachine.ts';
 import type { ReplicaPlace } from './state/types.ts';
-import { openStorage } from './storage/engine.ts';
+import { DiskOpening } from './start/diskOpening.ts';
+import type { Engine } from './storage/engine.ts';
 import type { DiskIdentity } from './storage/types.ts';
 import { routePeerMessages } from './start/peerMessages.ts';
 import type { WalrusNodeOptions } from './start/nodeOptions.ts';
@@ -92,6 +93,7 @@ export interface World {
 
 export class WalrusNode {
   readonly seeding: Seeding;
+  readonly opening = new DiskOpening();
   readonly #options: WalrusNodeOptions;
   readonly #world: World;
   readonly #bundler: Bundler;
@@ -232,8 +234,9 @@ export class WalrusNode {
     const worldWithPause = { ...this.#world, pause: (ms: number) => this.#entry.pause(ms) };
     if (isCreator) await restoreIfNew(this.#options, this.#founding, worldWithPause);
     this.#throwIfStopped(); // otherwise, a disk would be opened that nobody closes
+    const storage = await this.#openStorage();
     this.#world.transport.dropForeignPeers?.();
-    const parts = this.#open(isCreator);
+    const parts = this.#open(storage, isCreator);
     this.#parts = parts;
     // Old metadata would bring back replicas whose deletion this disk has already confirmed.
     parts.repair.hold(true);
@@ -308,12 +311,18 @@ export class WalrusNode {
     await parts.storage.close(parts.raft.closed);
   }
 
-  #open(isCreator: boolean): NodeParts {
+  #openStorage(): Promise<Engine> {
     const { clock, disk, logger, random } = this.#world;
-    const { nodeId, clusterId, addresses, directWrites, journal, timing } = this.#options;
+    const { nodeId, clusterId, directWrites } = this.#options;
     const expected = clusterId === '' ? { nodeId } : { nodeId, clusterId };
     const queue = disk.openQueue(clock);
-    const storage = openStorage({ disk, queue, clock, random, logger, expected, directWrites });
+    const options = { disk, queue, clock, random, logger, expected, directWrites };
+    return this.opening.open(options, () => this.#throwIfStopped());
+  }
+
+  #open(storage: Engine, isCreator: boolean): NodeParts {
+    const { clock, disk, logger, random } = this.#world;
+    const { nodeId, addresses, journal, timing } = this.#options;
     const { identity } = storage;
     const self: ReplicaPlace = { nodeId, diskId: identity.diskId };
     const stateMachine = this.#stateMachine;

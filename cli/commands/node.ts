@@ -17,6 +17,12 @@ export const node: CommandBody = {
   args: [],
   flags: {},
   isRaw: true,
+  // The usual advice needs a running node.
+  hints: {
+    DISK_FULL:
+      'free some space on the volume of the data directory, or enlarge it, and start again',
+    DISK_FAILED: 'see docs/disaster-recovery.md#a-disk-that-cannot-be-used',
+  },
   notes: [
     'See docs/configuration.md. Precedence: flags, environment variables (`WALRUS_...`), `--config FILE`, defaults. `--print-config` prints each setting with its source and exits.',
   ],

@@ -15,7 +15,7 @@ test('the unwritten ends of blocks stay reserved until they are written', () => 
     arenas.takeFreshChunk(arenas.nextFreshChunk(3), 3);
     for (const chunk of [2, 0, 1]) {
       arenas.write(new Uint8Array(64 * KIB).fill(1), chunk * CHUNK_BYTES);
-      arenas.syncAll();
+      arenas.syncTouched();
       arenas.measureAll();
       const storedBytes = fs.statSync(path.join(root, arenaPath(0))).blocks * 512;
       expect(storedBytes + arenas.promisedBytes).toBe(3 * CHUNK_BYTES);

@@ -69,7 +69,12 @@ export async function dumpDirectory(
         options.onDamage(
           'The journal is damaged: the latest records of any partition may be missing',
         );
-      const storage = openStorage({ ...world, sync: 'none', onJournalDamage });
+      const onOutdatedFile = ({ details }: WalrusError): void =>
+        options.onDamage(
+          `${String(details['file'])} is cut short or outdated: records of any partition may be missing`,
+        );
+      const tolerance = { onJournalDamage, onOutdatedFile };
+      const storage = openStorage({ ...world, ...tolerance, sync: 'none', rescans: true });
       for (const batch of dumpBatches(world.disk, storage, options)) await write(batch);
     });
   } finally {

@@ -67,14 +67,20 @@ export class ReplicaHost {
     this.#folds = new ProducerFolds(options.clock);
   }
 
-  /** From now on, keeps producers within their share of this heap, and unused replicas off it. */
+  /**
+   * From now on, keeps producers within their share of this heap, and unused replicas off it. It
+   * also tells the storage which replicas are complete.
+   */
   limitMemory(heapBytes: number): void {
     const { clock, storage, metadata } = this.#options;
     const isSealed = (id: SegmentId): boolean => metadata().segments.get(id)?.state === 'SEALED';
+    const isComplete = ({ segmentId, tail }: Replica): boolean =>
+      isSealed(segmentId) && tail >= (metadata().segments.get(segmentId)?.endOffset ?? Infinity);
     this.#budgetTimer = clock.setTimer(BUDGET_INTERVAL_MS, () => {
       keepWithin(PRODUCER_MEMORY_SHARE * heapBytes, this.#replicas.producerStates());
       void inTurns(clock, this.#replicas.unloadSealed(isSealed));
       void inTurns(clock, storage.coolUnused());
+      void inTurns(clock, storage.noteSealed(isComplete));
       this.limitMemory(heapBytes);
     });
   }

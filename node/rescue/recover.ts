@@ -72,7 +72,7 @@ export async function recoverCluster(
   chosenGap?: number,
 ): Promise<RecoveryOutcome> {
   const { disk } = world;
-  const storage = openStorage(world);
+  const storage = openStorage({ ...world, rescans: true });
   try {
     const stored = readMetadata(disk);
     const offsetGap = chosenGap ?? markedOffsetGap(disk);

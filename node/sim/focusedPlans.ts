@@ -89,6 +89,7 @@ export const FOCUSED_BY_KIND: Readonly<Partial<Record<ScenarioKind, Partial<RunP
   zombie: FOCUSED_ON_FAILOVER,
   lostAppends: FOCUSED_ON_FAILOVER,
   lagAndLose: FOCUSED_ON_FAILOVER,
+  damageFileAndLose: { ...FOCUSED_ON_FAILOVER, nodeCount: 3, isFiveFold: false, paceMs: 60 },
   replacedWitness: WITH_FIVE_VOTERS,
   lostSnapshots: WITH_FIVE_VOTERS,
   mistakenLoss: WITH_FIVE_VOTERS,

@@ -27,7 +27,12 @@ const FULL_DISK_BYTES = 1024;
 /** With so many voters, one disk may be lost. */
 const VOTERS_MIN = 3;
 /** The error of a node that finds damage and has no other copy to read. */
-const ROTTEN_CODES: readonly ErrorCode[] = ['DISK_FAILED', 'CORRUPT_SEGMENT'];
+const ROTTEN_CODES: readonly ErrorCode[] = [
+  'DISK_FAILED',
+  'CORRUPT_SEGMENT',
+  'WRONG_DATA_DIR',
+  'DISK_REFUSED',
+];
 const REPLACE_MS = 200;
 /** How often a process whose syncs failed is simply restarted on the same disk. */
 const RESTART_PROBABILITY = 0.5;
@@ -67,6 +72,12 @@ export class Nemesis {
     this.#plan = plan;
     this.#random = random;
     cluster.onFailed((machine, error) => this.#onFailed(machine, error));
+    cluster.onOpened(({ nodeId }, { storage }) => {
+      const [damaged] = storage.damaged();
+      if (damaged === undefined || this.#hasLostDisk) return;
+      const message = `node ${nodeId} takes segment ${damaged} for damaged, and no disk was harmed`;
+      cluster.bugs.push(new Violation('PowerCutIsNoDamage', message));
+    });
   }
 
   /**
@@ -165,6 +176,7 @@ export class Nemesis {
       routeTextClients: (route) => (this.textRoute = route),
       tryLoseDisk: (machine, afterMs) => this.#tryLoseDisk(machine, afterMs),
       tryRot: (machine) => this.#tryRot(machine),
+      tryDamageFile: (machine) => this.#tryDamageFile(machine),
       tryRuinDisk: (machine, afterMs, ruin) => this.#tryRuinDisk(machine, afterMs, ruin),
     };
   }
@@ -180,6 +192,14 @@ export class Nemesis {
     this.#hasLostDisk = true;
     this.#hasOnlyRotCopies = true;
     this.victim = machine;
+    return true;
+  }
+
+  #tryDamageFile(machine: Machine): boolean {
+    if (this.#hasLostDisk || this.#undo.size > 0) return false;
+    this.#hasLostDisk = true;
+    this.victim = machine;
+    this.#rotten = machine;
     return true;
   }
 

@@ -25,6 +25,7 @@ export const PROPERTIES = [
   'IdNeverReused',
   'KnownFormats',
   'RuinedDiskRefused',
+  'PowerCutIsNoDamage',
   'LeaseHeld',
   'LoopNeverWaits',
   'Library',

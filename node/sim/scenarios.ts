@@ -17,6 +17,7 @@ import {
   unfitLeader,
 } from './clientScenarios.ts';
 import { closeWithoutMembers, lostSnapshots } from './closingScenarios.ts';
+import { damageFileAndLose } from './fileScenarios.ts';
 import { fullDisks, fullLeader } from './diskScenarios.ts';
 import { loseHost, loseZone } from './domainScenarios.ts';
 import {
@@ -106,6 +107,8 @@ export const SCENARIOS = {
    * leader goes away.
    */
   rotAndLose,
+  /** The same with a file that is cut, zeroed at its end, missing or an older copy. */
+  damageFileAndLose,
   /**
    * A metadata leader is paused for longer than an election takes, while it has pending requests.
    */

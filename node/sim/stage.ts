@@ -37,6 +37,8 @@ export interface Stage {
    * lost one.
    */
   tryRot(machine: Machine): boolean;
+  /** The same for damage that its node may refuse the disk for, which is then replaced. */
+  tryDamageFile(machine: Machine): boolean;
 }
 
 /** The machine of a node. */

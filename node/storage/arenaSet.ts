@@ -21,6 +21,7 @@ import {
   CHUNK_BYTES,
   STORAGE_DIRECTORY,
 } from './geometry.ts';
+import { HeldPages } from './heldPages.ts';
 import { UnreadablePages } from './unreadablePages.ts';
 
 interface Arena {
@@ -70,6 +71,7 @@ export class ArenaSet {
   /** How much has been written into the page cache. */
   cachedWriteBytes = 0;
   readonly unreadable = new UnreadablePages();
+  readonly held: HeldPages = new HeldPages(this);
   readonly shared: SharedDisk | undefined;
   readonly #disk: Disk;
   readonly #space: FreeSpace;
@@ -79,6 +81,8 @@ export class ArenaSet {
    * owners.
    */
   readonly #lost = new Map<number, string>();
+  /** Those that `syncTouched` syncs. */
+  readonly #touched = new Set<Arena>();
   /** Those of the replica that is being read. */
   #staged: readonly StagedBytes[] = [];
 
@@ -150,7 +154,12 @@ export class ArenaSet {
 
   /** Why the arena of a claimed block cannot be used. */
   whyLost(address: number): string {
-    return assertDefined(this.#lost.get(arenaOf(address)), 'An arena is there, or it is lost');
+    return this.#lost.get(arenaOf(address)) ?? 'the arena file has been cut short';
+  }
+
+  /** Whether an arena can be used, and its file has the byte at this address. */
+  reaches(address: number): boolean {
+    return address % ARENA_BYTES < (this.#arenas.get(arenaOf(address))?.sizeBytes ?? 0);
   }
 
   /** Whether a block's arena can be used. */
@@ -290,12 +299,31 @@ export class ArenaSet {
     throw new WalrusError('DISK_FULL', message);
   }
 
-  /** Writes outside a group, blocking. While the disk is being opened, `syncAll` follows. */
+  /** Writes outside a group, blocking. While the disk is being opened, `syncTouched` follows. */
   write(bytes: Uint8Array, address: number): void {
     const arena = this.#arenaOf(address);
     const position = address % ARENA_BYTES;
     assertDefined(arena.file, 'An arena has its file at the start').write(bytes, position);
     arena.sizeBytes = Math.max(arena.sizeBytes, position + bytes.length);
+    this.#touched.add(arena);
+  }
+
+  /** The same for what a start restores. On a node's full disk, the bytes are held in memory. */
+  restore(bytes: Uint8Array, address: number): void {
+    const { held } = this;
+    // After the first failure, a write that succeeds might be hidden by a held page.
+    const error = held.problem ?? failureOf(() => this.write(bytes, address));
+    if (error === null) return;
+    if (error.code !== 'DISK_FULL' || this.shared) throw error;
+    held.problem = error;
+    held.hold(bytes, address);
+    const arena = this.#arenaOf(address);
+    arena.sizeBytes = Math.max(arena.sizeBytes, (address % ARENA_BYTES) + bytes.length);
+  }
+
+  /** The arena may have writes of an earlier process that are not synced. */
+  touch(address: number): void {
+    this.#touched.add(this.#arenaOf(address));
   }
 
   /**
@@ -349,7 +377,8 @@ export class ArenaSet {
       this.beforeRead(address, storedEnd);
       this.unreadable.check(address, storedEnd);
       const stored = into.subarray(0, storedEnd - address);
-      stored.fill(0, this.#arenaOf(address).file?.read(stored, address % ARENA_BYTES) ?? 0);
+      this.readStored(stored, address);
+      this.held.patch(stored, address);
     }
     for (const staged of this.#staged) {
       const from = Math.max(address, staged.address);
@@ -360,6 +389,11 @@ export class ArenaSet {
           from - address,
         );
     }
+  }
+
+  /** The same without the bytes that are only in memory. */
+  readStored(into: Uint8Array, address: number): void {
+    into.fill(0, this.#arenaOf(address).file?.read(into, address % ARENA_BYTES) ?? 0);
   }
 
   /** Reads in the thread pool, to fill the page cache. Does nothing if the arena is lost. */
@@ -384,12 +418,13 @@ export class ArenaSet {
     });
   }
 
-  /** Makes everything durable, blocking. */
-  syncAll(): void {
-    for (const arena of this.#arenas.values()) arena.file?.sync();
+  /** Makes durable what a start has written or touched, blocking. */
+  syncTouched(): void {
+    for (const arena of this.#touched) arena.file?.sync();
+    this.#touched.clear();
   }
 
-  /** The same without blocking. */
+  /** Makes everything durable, without blocking. */
   syncAllAsync(done: (error: WalrusError | null) => void): void {
     const files = [...this.#arenas.values()].flatMap(({ file }) => file ?? []);
     if (files.length === 0) done(null);

@@ -180,6 +180,7 @@ export class BlockAllocator {
   }
 
   #freeNow(address: number, blockClass: number): void {
+    this.#arenas.held.drop(address, blockBytes(blockClass));
     const end = address + blockBytes(blockClass);
     for (let chunk = chunkOf(address); chunk < end; chunk += CHUNK_BYTES) {
       this.#freeIn(chunk, address, blockClass);

@@ -4,21 +4,17 @@ import type { Disk } from '../../base/system/disk.ts';
 import { WalrusError } from '../../base/errors.ts';
 import { SILENT, type Logger } from '../../base/system/log.ts';
 import { randomHex, type Random } from '../../base/system/random.ts';
+import { runBlocking } from '../../base/system/operationRunner.ts';
 import type { NodeId } from '../../base/units.ts';
+import { Checkpoint, type CheckpointOptions } from './checkpoint.ts';
 import type { CommitTask } from './commitPlan.ts';
 import { JOURNAL_FORMAT_VERSION, SPARSE_FORMAT_VERSION } from './geometry.ts';
-import {
-  readSuperblocks,
-  superblockWrites,
-  writeSuperblocks,
-  type Superblock,
-} from './superblock.ts';
+import { readSuperblocks, superblockWrites, type Superblock } from './superblock.ts';
 
 /** The bytes of a boot's nonce. */
 const NONCE_BYTES = 16;
 
-export interface BootOptions {
-  readonly disk: Disk;
+export interface BootOptions extends CheckpointOptions {
   /** For the nonce of the boot. Two processes must not draw the same one. */
   readonly random: Random;
   readonly logger?: Logger;
@@ -26,8 +22,13 @@ export interface BootOptions {
   readonly expected?: { readonly clusterId?: string; readonly nodeId?: NodeId };
 }
 
+export interface Boot {
+  readonly superblock: Superblock;
+  readonly checkpoint: Checkpoint;
+}
+
 /** @throws {WalrusError} WRONG_DATA_DIR, UNSUPPORTED_VERSION, DISK_FAILED */
-export function beginBoot(options: BootOptions): Superblock {
+export function beginBoot(options: BootOptions): Boot {
   const { disk, random, expected, logger = SILENT } = options;
   const found = readSuperblocks(disk);
   if (!found) {
@@ -45,8 +46,10 @@ export function beginBoot(options: BootOptions): Superblock {
     : {};
   const superblock = { ...newest, ...boot, writes: newest.writes + 1, isRegistered: false };
   assert(superblock.writes < 2 ** 32, 'The number of writes of a superblock fits into 32 bits');
-  writeSuperblocks(disk, superblock, found.nextSlot);
-  return superblock;
+  const checkpoint = new Checkpoint(options, newest);
+  const writes = superblockWrites(superblock, found.nextSlot);
+  runNow(disk, checkpoint.aroundSuperblock(superblock.writes, writes));
+  return { superblock, checkpoint };
 }
 
 /**
@@ -58,9 +61,11 @@ export class BootedDisk {
   /** Null while there are no groups: at the start and at the end. */
   addTask: ((task: CommitTask) => void) | null = null;
   readonly #disk: Disk;
+  readonly #checkpoint: Checkpoint;
   readonly #onFailure: (error: unknown) => void;
 
-  constructor(disk: Disk, superblock: Superblock, onFailure: (error: unknown) => void) {
+  constructor(disk: Disk, { superblock, checkpoint }: Boot, onFailure: (error: unknown) => void) {
+    this.#checkpoint = checkpoint;
     this.#disk = disk;
     this.superblock = superblock;
     this.#onFailure = onFailure;
@@ -85,16 +90,22 @@ export class BootedDisk {
 
   #change(fields: Partial<Superblock>): void {
     const superblock = { ...this.superblock, ...fields, writes: this.superblock.writes + 1 };
+    const writes = superblockWrites(superblock, 0);
+    const task = this.#checkpoint.aroundSuperblock(superblock.writes, writes);
     try {
-      if (this.addTask && this.superblock.isRegistered)
-        this.addTask({ operations: superblockWrites(superblock, 0) });
-      else writeSuperblocks(this.#disk, superblock, 0);
+      if (this.addTask && this.superblock.isRegistered) this.addTask(task);
+      else runNow(this.#disk, task);
     } catch (error) {
       this.#onFailure(error);
       throw error;
     }
     this.superblock = superblock;
   }
+}
+
+function runNow(disk: Disk, { operations, onDone }: CommitTask): void {
+  runBlocking(disk, operations);
+  onDone?.();
 }
 
 function checkOwner<T>(what: string, found: T, expected: T | undefined): void {

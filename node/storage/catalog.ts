@@ -4,12 +4,13 @@
  * renamed over the old one).
  *
  * A bad record is a torn write when no valid record says that it was once synced; then the log ends
- * before it. Otherwise the catalog is damaged and the disk is not opened: a forgotten fence could
- * cost acknowledged records.
+ * before it. Otherwise, or if it lacks what the checkpoint has seen in it, the catalog is damaged
+ * and the disk is not opened: a forgotten fence could cost acknowledged records.
  */
 import { REPLACE_DISK } from '../../base/cluster/diskAdvice.ts';
 import { assert } from '../../base/assert.ts';
 import { ByteReader, ByteWriter } from '../../base/binary/bytes.ts';
+import { crc32c } from '../../base/binary/crc32c.ts';
 import type { Disk, DiskFile } from '../../base/system/disk.ts';
 import { replacementOf, writeOf, type DiskOperation } from '../../base/system/diskQueue.ts';
 import { runBlocking } from '../../base/system/operationRunner.ts';
@@ -23,6 +24,7 @@ import {
   writeCatalogRecord,
   type CatalogRecord,
 } from './catalogRecord.ts';
+import type { CatalogPrefix, CatalogProof } from './checkpointHeader.ts';
 import type { CommitPlan } from './commitPlan.ts';
 import { STORAGE_DIRECTORY } from './geometry.ts';
 import { addBlock, type ReplicaRecord } from './replicaRecord.ts';
@@ -46,12 +48,21 @@ const RECORD_BYTES_TYPICAL = 80;
 /** The records of all replicas, as the catalog's file has them. */
 export type CatalogState = Map<number, ReplicaRecord>;
 
+/** Keeps the proof of how far the catalog is durable: the checkpoint. */
+export interface CatalogWitness {
+  /** @throws {WalrusError} DISK_FAILED if these records lack some that were durable */
+  verifyCatalog(records: Uint8Array): void;
+  noteCatalog(proof: CatalogProof): void;
+  announceCatalog(proof: CatalogProof): DiskOperation[];
+}
+
 /** The catalog's part of the group in flight. */
 interface Writing {
   /** The pending records that it has taken. */
   readonly records: Uint8Array;
   /** The state of the file once it has succeeded. */
   readonly tail: number;
+  readonly crc: number;
   readonly fileBytes: number;
   readonly kind: 'records' | 'mark' | 'rewrite';
   /** How many operations of the group must have succeeded for that. */
@@ -62,7 +73,10 @@ export class Catalog {
   #fileBytes: number;
   /** Where the next record is written, without pending ones and those in flight. */
   #tail = 0;
-  #synced = 0;
+  /** The checksum of everything before that. */
+  #crc = 0;
+  #synced: CatalogPrefix = { length: 0, crc: 0 };
+  readonly #witness: CatalogWitness;
   #rewriteAt = REWRITE_BYTES_MIN;
   readonly #pending = new ByteWriter(4 * KIB);
   #writing: Writing | null = null;
@@ -72,7 +86,8 @@ export class Catalog {
   /** The file could not grow, so the next group rewrites it in the space of the spare. */
   #needsSpare = false;
 
-  private constructor(file: DiskFile) {
+  private constructor(file: DiskFile, witness: CatalogWitness) {
+    this.#witness = witness;
     this.#fileBytes = file.sizeBytes();
   }
 
@@ -80,12 +95,15 @@ export class Catalog {
    * Opens the catalog. What is returned is durable.
    * @throws {WalrusError} DISK_FAILED when it is damaged or missing
    */
-  static open(disk: Disk): { readonly catalog: Catalog; readonly state: CatalogState } {
+  static open(
+    disk: Disk,
+    witness: CatalogWitness,
+  ): { readonly catalog: Catalog; readonly state: CatalogState } {
     if (disk.exists(NEW_PATH)) disk.remove(NEW_PATH);
     if (!disk.exists(CATALOG_PATH)) throw damaged('it is missing');
     const file = disk.open(CATALOG_PATH);
     try {
-      const catalog = new Catalog(file);
+      const catalog = new Catalog(file, witness);
       return { catalog, state: catalog.#load(file) };
     } finally {
       file.close();
@@ -123,7 +141,11 @@ export class Catalog {
   /** Adds a record to the next group. */
   append(record: CatalogRecord): void {
     // During a rewrite it is open which file gets the record, so it proves nothing about either.
-    writeCatalogRecord(this.#pending, record, this.#writing?.kind === 'rewrite' ? 0 : this.#synced);
+    writeCatalogRecord(
+      this.#pending,
+      record,
+      this.#writing?.kind === 'rewrite' ? 0 : this.#synced.length,
+    );
   }
 
   /**
@@ -159,7 +181,7 @@ export class Catalog {
    */
   planMark(plan: CommitPlan): void {
     // A tail beyond the synced position is a mark that has been written already.
-    if (this.#writing || this.#pending.length > 0 || this.#synced < this.#tail) return;
+    if (this.#writing || this.#pending.length > 0 || this.#synced.length < this.#tail) return;
     this.append({ kind: 'MARK', segmentId: 0 });
     this.#planAppend(plan, 'mark');
   }
@@ -181,7 +203,8 @@ export class Catalog {
       );
     }
     operations.push(writeOf(CATALOG_PATH, records, this.#tail));
-    this.#writing = { records, tail, fileBytes, kind, doneCount: operations.length };
+    const crc = crc32c(records, this.#crc);
+    this.#writing = { records, tail, crc, fileBytes, kind, doneCount: operations.length };
   }
 
   /** Replaces the file with one that only has the present state. */
@@ -190,11 +213,16 @@ export class Catalog {
     const fileBytes = Math.ceil(writer.length / GROWTH_BYTES) * GROWTH_BYTES;
     const bytes = new Uint8Array(fileBytes);
     bytes.set(writer.view());
+    const crc = crc32c(writer.view());
+    operations.push(
+      ...this.#witness.announceCatalog([this.#synced, { length: writer.length, crc }]),
+    );
     operations.push(...replacementOf(CATALOG_PATH, NEW_PATH, bytes));
     const records = this.#takePending();
     this.#writing = {
       records,
       tail: writer.length,
+      crc,
       fileBytes,
       kind: 'rewrite',
       doneCount: operations.length,
@@ -204,12 +232,18 @@ export class Catalog {
   /** The group has succeeded. */
   onCommitted(isSynced: boolean): void {
     if (!this.#writing) return;
-    const { tail, fileBytes, kind } = this.#writing;
+    const { tail, crc, fileBytes, kind } = this.#writing;
     this.#writing = null;
     this.#tail = tail;
+    this.#crc = crc;
     this.#fileBytes = fileBytes;
     if (kind === 'rewrite') this.#rewriteAt = Math.max(REWRITE_BYTES_MIN, 2 * tail);
-    if (kind === 'rewrite' || (kind === 'records' && isSynced)) this.#synced = tail;
+    if (kind === 'rewrite' || (kind === 'records' && isSynced)) this.#noteSynced();
+  }
+
+  #noteSynced(): void {
+    this.#synced = { length: this.#tail, crc: this.#crc };
+    this.#witness.noteCatalog([this.#synced, this.#synced]);
   }
 
   /** A full disk has ended the group after so many operations. Its records are pending again. */
@@ -269,14 +303,16 @@ export class Catalog {
       proven = Math.max(proven, catalogSyncedPosition(bytes, later));
     }
     if (at === 0 || proven > at) throw damaged(`its record at position ${at} is wrong`);
+    this.#witness.verifyCatalog(bytes.subarray(0, at));
     this.#tail = at;
+    this.#crc = crc32c(bytes.subarray(0, at));
     // What is not proven durable may only be in the page cache, because a sync of it has failed.
     // Another sync alone would not write it.
     const unproven = bytes.subarray(proven);
     unproven.fill(0, at - proven);
     file.write(unproven, proven);
     file.sync();
-    this.#synced = at;
+    this.#noteSynced();
     // If obsolete records and snapshots counted, frequent restarts would put off every rewrite.
     let liveCount = state.size;
     for (const { blocks } of state.values()) liveCount += blocks.length;

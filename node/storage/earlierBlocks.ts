@@ -31,18 +31,19 @@ type NextHeader = Pick<BlockHeader, 'sequence' | 'sizeBefore'>;
 export class EarlierBlocks {
   readonly #context: Context;
   readonly #record: ReplicaRecord;
-  /** The header of the block behind those that the start has skipped; null if there are none. */
+  /** How many blocks the start has skipped, and their size then; null if there are none. */
   readonly #next: NextHeader | null;
   /** The start of each skipped block with a valid header; null until somebody looks there. */
   #skipped: SegmentIndex | null = null;
   /** The start of each later block. */
   readonly #starts = new SegmentIndex();
-  #lastSequence = -1;
+  #lastSequence: number;
 
   constructor(context: Context, record: ReplicaRecord, next: NextHeader | null) {
     this.#context = context;
     this.#record = record;
     this.#next = next;
+    this.#lastSequence = (next?.sequence ?? 0) - 1;
   }
 
   /** Appends what `unpack` reads. */
@@ -111,7 +112,8 @@ export class EarlierBlocks {
       const block = assertDefined(this.#record.blocks[i], 'There is a header for each block');
       const next = i + 1 < headers.length ? headers[i + 1] : behind;
       // Nothing is found between the last frame and a wrong header: that is where the damage is.
-      block.end =
+      // A block that a summary ends in knows its end, and may have grown since.
+      block.end ||=
         header && next ? next.sizeBefore - header.sizeBefore : blockBytes(block.blockClass);
       if (header) this.#skipped.add(entryOf(header));
     }

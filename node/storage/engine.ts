@@ -1,43 +1,39 @@
 /**
  * Opens the storage of a disk and connects its parts. A start has this order: the lock, the
- * superblocks, the new boot epoch (durable before anything else), the catalog, the arenas, the
- * journal, the recovery of every replica, and one sync of everything. Data that is not proven
- * durable is written again before that (docs/adr/0160). So everything that was found is durable
- * before it is reported, even if a sync failed in an earlier process.
+ * superblocks and the checkpoint, the new boot epoch (durable before anything else), the catalog,
+ * the arenas, and then storageStart.ts.
  */
 import { assert, assertDefined } from '../../base/assert.ts';
 import type { Disk, DiskLock } from '../../base/system/disk.ts';
 import type { DiskQueue } from '../../base/system/diskQueue.ts';
 import { runBlocking } from '../../base/system/operationRunner.ts';
-import { isWalrusError, WalrusError } from '../../base/errors.ts';
+import { WalrusError } from '../../base/errors.ts';
 import { SILENT, type Logger } from '../../base/system/log.ts';
 import { segmentId, type SegmentId } from '../../base/units.ts';
-import { visitEach, type Sliced } from '../../base/scheduling/sliced.ts';
+import { atOnce, visitEach, type Sliced } from '../../base/scheduling/sliced.ts';
 import { ArenaSet } from './arenaSet.ts';
 import { BlockAllocator, claimBlocks } from './blockAllocator.ts';
-import { beginBoot, BootedDisk } from './boot.ts';
+import { beginBoot, BootedDisk, type Boot } from './boot.ts';
 import { Catalog, type CatalogState } from './catalog.ts';
-import { CommitPlan, type CommitTask } from './commitPlan.ts';
 import { DAMAGE_EVENT } from './damage.ts';
 import type { OpenStorageOptions } from './engineOptions.ts';
 import { FreeSpace } from './freeSpace.ts';
 import { InlineQueue } from './inlineQueue.ts';
 import { FramePeeker } from './framePeeker.ts';
-import { BALLAST_BYTES, LOCK_PATH, STORAGE_DIRECTORY } from './geometry.ts';
+import { BALLAST_BYTES, LOCK_PATH } from './geometry.ts';
 import { GroupCommit } from './groupCommit.ts';
 import { Journal, type JournalSettings } from './journal.ts';
 import { JournalFile } from './journalFile.ts';
-import { replayJournal } from './journalReplay.ts';
 import { Prewriter } from './prewriter.ts';
 import { DeviceReads } from './deviceReads.ts';
 import { ReplicaRebuild } from './rebuild.ts';
-import { openReplica } from './openReplica.ts';
 import { StoredReplica } from './replica.ts';
 import { ReplicaLog } from './replicaLog.ts';
 import type { ReplicaRecord } from './replicaRecord.ts';
 import { SnapshotFiles } from './snapshotFiles.ts';
 import { NO_RESERVE, checkReserve, withReserve } from './spaceReserve.ts';
 import type { StorageContext } from './storageContext.ts';
+import { startStorage } from './storageStart.ts';
 import { StreamWriter } from './streamWriter.ts';
 import type { Superblock } from './superblock.ts';
 import type {
@@ -67,16 +63,33 @@ const SPACE_AGE_MS_MAX = 100;
  * @throws {WalrusError} DATA_DIR_LOCKED, WRONG_DATA_DIR, UNSUPPORTED_VERSION, DISK_FAILED
  */
 export function openStorage(options: OpenStorageOptions): Engine {
+  return atOnce(openStorageInSlices(options));
+}
+
+/** The same with pauses, for a process that must stay responsive. */
+export function* openStorageInSlices(options: OpenStorageOptions): Sliced<Engine> {
   const { disk, clock, queue = new InlineQueue(disk, clock) } = options;
   let lock: DiskLock | undefined;
   try {
     lock = disk.lock(LOCK_PATH);
-    return new Engine(options, beginBoot(options), lock, queue);
+    const boot = beginBoot(options);
+    const { catalog, state } = Catalog.open(disk, boot.checkpoint);
+    const engine = new Engine(options, { boot, lock, queue, catalog, state });
+    yield* engine.start(options, state);
+    return engine;
   } catch (error) {
     void queue.close();
     lock?.release();
     throw error;
   }
+}
+
+interface OpenedDisk {
+  readonly boot: Boot;
+  readonly lock: DiskLock;
+  readonly queue: DiskQueue;
+  readonly catalog: Catalog;
+  readonly state: CatalogState;
 }
 
 /** The storage engine of one disk. */
@@ -103,20 +116,15 @@ export class Engine implements StorageEngine {
   #damageListener: (segmentId: SegmentId) => void = () => undefined;
 
   /** For `openStorage` only. */
-  constructor(
-    options: OpenStorageOptions,
-    superblock: Superblock,
-    lock: DiskLock,
-    queue: DiskQueue,
-  ) {
+  constructor(options: OpenStorageOptions, { boot, lock, queue, catalog, state }: OpenedDisk) {
+    const { superblock, checkpoint } = boot;
     const { disk, clock, logger = SILENT, sync = 'always', directWrites = false } = options;
     const onFailure = (error: unknown): void => commit.fail(error);
-    this.#boot = new BootedDisk(disk, superblock, onFailure);
+    this.#boot = new BootedDisk(disk, boot, onFailure);
     this.#sync = sync;
     this.#disk = disk;
     this.#lock = lock;
     this.#logger = logger;
-    const { catalog, state } = Catalog.open(disk);
     this.#catalog = catalog;
     this.#queue = queue;
     const ageMsMax = queue instanceof InlineQueue || options.sharedDisk ? 0 : SPACE_AGE_MS_MAX;
@@ -141,6 +149,7 @@ export class Engine implements StorageEngine {
       arenas,
       allocator,
       catalog,
+      checkpoint,
       commit,
       journal,
       snapshotFiles: new SnapshotFiles({ disk, queue, commit, deviceReads, space, logger }),
@@ -161,6 +170,10 @@ export class Engine implements StorageEngine {
       raiseFormat: (version) => this.#boot.raiseFormat(version),
       checkReserve: (segmentId, sizeBytes) =>
         checkReserve(this.#reserve, this, { segmentId, sizeBytes }),
+      onWritten: (summary, isSynced) => {
+        const isDamaged = this.#damaged.has(summary.segmentId);
+        checkpoint.note(isDamaged ? { ...summary, state: 'damaged' } : summary, isSynced);
+      },
       onDamage: (id) => this.#onDamage(id),
     };
     this.#prewriter = new Prewriter({
@@ -171,60 +184,36 @@ export class Engine implements StorageEngine {
       sharedSyncMs: () => commit.sharedSyncMs,
       addTask: (task) => commit.addTask(task),
     });
-    this.#recoverAll(options, state);
   }
 
-  #recoverAll(options: OpenStorageOptions, state: CatalogState): void {
-    const { arenas } = this.#context;
+  /** For `openStorage` only. */
+  *start(options: OpenStorageOptions, state: CatalogState): Sliced {
+    const context = this.#context;
     try {
-      if (this.#boot.hasJournal) replayJournal({ ...options, arenas, state });
-      // The recovery may cut off bytes that a second replay would bring back.
-      this.#journalFile.remove();
-      const provenTails = options.provenTails?.(state);
-      for (const id of [...state.keys()].sort((a, b) => a - b)) {
-        const record = assertDefined(state.get(id), 'A key has a value');
-        const known = { isSynced: this.#sync === 'always', provenTail: provenTails?.get(id) ?? 0 };
-        const replica = openReplica(this.#context, record, known, this.#logger);
-        this.#replicas.set(id, replica);
-        if (replica.damage) this.#damaged.add(id);
+      const replicas = yield* startStorage({
+        options,
+        context,
+        state,
+        catalog: this.#catalog,
+        boot: this.#boot,
+        journalFile: this.#journalFile,
+        prewriter: this.#prewriter,
+      });
+      for (const replica of replicas) {
+        this.#replicas.set(replica.segmentId, replica);
+        if (replica.damage) this.#damaged.add(replica.segmentId);
       }
-      this.#context.snapshotFiles.recover(state);
-      if (options.sharedDisk) this.#catalog.keepSpare(this.#disk);
-      this.#finishStart();
     } catch (error) {
-      this.#context.commit.stop(); // its timers must not outlive a failed start
+      this.abandon();
+      context.arenas.close();
       throw error;
     }
   }
 
-  /** Makes durable what the recovery has found and changed. */
-  #finishStart(): void {
-    const { arenas, allocator, commit, peeker } = this.#context;
-    const isSynced = this.#sync === 'always';
-    const catalog = this.#catalog;
-    if (isSynced && arenas.allocatedBytes === 0) {
-      try {
-        arenas.measureAll();
-        this.#prewriter.prepareFresh();
-      } catch (error) {
-        if (!isWalrusError(error, 'DISK_FULL')) throw error;
-        this.#logger.log('warn', 'The disk is full', { problem: error.message });
-      }
-    }
-    arenas.syncAll();
-    const plan = new CommitPlan();
-    catalog.plan(plan);
-    for (const path of plan.syncPaths) plan.operations.push({ kind: 'sync', path });
-    runBlocking(this.#disk, plan.operations);
-    catalog.onCommitted(true);
-    // An earlier process may have ended before the names that it created were durable.
-    this.#disk.syncDirectory(STORAGE_DIRECTORY);
-    arenas.measureAll();
-    peeker.isStarting = false;
-    const addTask = (task: CommitTask): void => commit.addTask(task);
-    arenas.addTask = addTask;
-    this.#boot.addTask = addTask;
-    if (isSynced) allocator.onChunkTaken = () => this.#prewriter.wake();
+  /** Stops the timers after a failed start. */
+  abandon(): void {
+    this.#context.commit.stop();
+    this.#context.checkpoint.stop();
   }
 
   /** For the embedded store only, which salvages, copies and shrinks its own files. */
@@ -280,13 +269,39 @@ export class Engine implements StorageEngine {
     return visitEach(this.#context.warmIds, (id) => this.#replicas.get(id)?.cool());
   }
 
+  noteSealed(isComplete: (replica: Replica) => boolean): Sliced {
+    const { checkpoint } = this.#context;
+    return visitEach(checkpoint.openIds, (id) => {
+      const replica = this.#replicas.get(id);
+      if (!replica || !isComplete(replica)) return;
+      if (replica.damage || checkpoint.summary(id)?.tail !== replica.tail) return;
+      checkpoint.setState(id, 'sealed');
+      replica.isSealed = true;
+    });
+  }
+
+  /** Syncs what an engine without syncs has written so far, and records that in the checkpoint. */
+  syncWritten(done: (error: WalrusError | null) => void): void {
+    const { arenas, checkpoint } = this.#context;
+    const summaries = checkpoint.unsynced();
+    arenas.syncAllAsync((error) => {
+      if (error === null) for (const summary of summaries) checkpoint.noteSynced(summary);
+      done(error);
+    });
+  }
+
   replica(segmentId: SegmentId): Replica | undefined {
     return this.#replicas.get(segmentId);
   }
 
   createReplica(options: CreateReplicaOptions): StoredReplica {
     const { segmentId } = options;
-    this.#context.commit.assertWritable(0);
+    const { commit } = this.#context;
+    // This is only a fence, without which a full disk would hold up a recovery and its readers.
+    const isFence = (options.fenceEpoch ?? 0) > 0 && options.producerSnapshot.length === 0;
+    if (isFence && commit.health.state === 'HEALTHY' && !this.#isClosed)
+      return this.addReplica(options);
+    commit.assertWritable(0);
     const { freeBytes } = this.#space;
     if (freeBytes < CREATE_FREE_BYTES_MIN) {
       const message =
@@ -327,6 +342,7 @@ export class Engine implements StorageEngine {
     this.#rebuilds.get(segmentId)?.abandon();
     this.#rebuilds.delete(segmentId);
     replica.markDeleted();
+    this.#context.checkpoint.forget(segmentId);
     commit.dismiss(replica.log);
     if (commit.health.state === 'READ_ONLY') return;
     catalog.append({ kind: 'DELETE', segmentId });
@@ -349,6 +365,7 @@ export class Engine implements StorageEngine {
 
   #onDamage(id: number): void {
     this.#damaged.add(id);
+    this.#context.checkpoint.setState(id, 'damaged');
     const problem = this.#replicas.get(id)?.damage?.message ?? '';
     this.#logger.log('error', DAMAGE_EVENT, { problem });
     this.#damageListener(segmentId(id));
@@ -427,8 +444,9 @@ export class Engine implements StorageEngine {
     this.#isClosed = true;
     this.#prewriter.stop();
     this.#context.deviceReads.stop();
-    const { commit, arenas, journal } = this.#context;
+    const { commit, arenas, journal, checkpoint } = this.#context;
     journal.end();
+    checkpoint.stop();
     if (commit.isFull) {
       this.#logger.log('error', 'Not everything was flushed', { problem: 'the disk is full' });
     } else if (commit.health.state === 'HEALTHY') {
@@ -447,7 +465,9 @@ export class Engine implements StorageEngine {
     this.#boot.addTask = null;
     try {
       runBlocking(this.#disk, marks.operations);
-      if (commit.problem === null && journal.isSettled) this.#journalFile.remove();
+      const isComplete = commit.problem === null && journal.isSettled;
+      if (isComplete) this.#journalFile.remove();
+      if (commit.health.state === 'HEALTHY') checkpoint.close(isComplete);
     } catch (error) {
       commit.fail(error); // the next start removes it
     }
@@ -461,6 +481,7 @@ export class Engine implements StorageEngine {
 
   #onHealthChange(health: DiskHealth): void {
     this.#prewriter.stop();
+    this.#context.checkpoint.stop();
     this.#context.journal.end();
     this.#journalFile.close();
     if (health.state === 'READ_ONLY') {

@@ -7,8 +7,20 @@ import type { BootOptions } from './boot.ts';
 import type { CatalogState } from './catalog.ts';
 import type { StreamRules } from './streamWriter.ts';
 
+/** How many of its replicas a start has opened. */
+export interface StartProgress {
+  readonly doneCount: number;
+  readonly totalCount: number;
+}
+
 export interface OpenStorageOptions extends BootOptions {
   readonly clock: Clock;
+  /** For the checkpoint, whose timers need not keep the process alive. Default: `clock`. */
+  readonly idleClock?: Clock;
+  /** Reads the end of every replica, and takes the summaries only as proofs. For rescue tools. */
+  readonly rescans?: boolean;
+  /** Called at each pause of a long start. It may throw to end the start. */
+  readonly onProgress?: (progress: StartProgress) => void;
   /**
    * 'none' acknowledges data that is written but not synced, for benchmarks and data that may be
    * lost.

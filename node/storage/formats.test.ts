@@ -6,6 +6,7 @@ import { nodeId } from '../../base/units.ts';
 import { BLOCK_DATA_START } from './blockHeader.ts';
 import { FRAME_HEADER_BYTES } from './frame.ts';
 import { JOURNAL_HEADER_BYTES } from './journalRecord.ts';
+import { SUMMARY_BYTES } from './replicaSummary.ts';
 import { encodeSuperblock } from './superblock.ts';
 
 test('docs/disk-format.md states the sizes of the structures', () => {
@@ -23,6 +24,7 @@ test('docs/disk-format.md states the sizes of the structures', () => {
   };
   expect(text).toContain(`### Superblock (${encodeSuperblock(superblock).length} bytes)`);
   expect(text).toContain(`### Block (${BLOCK_DATA_START} bytes`);
+  expect(text).toContain(`### Summary (${SUMMARY_BYTES} bytes`);
   expect(text).toContain(`### Frame (${FRAME_HEADER_BYTES} bytes`);
   expect(text).toContain(`### Journal record (${JOURNAL_HEADER_BYTES} bytes`);
 });

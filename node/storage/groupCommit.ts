@@ -142,6 +142,12 @@ export class GroupCommit {
     this.schedule();
   }
 
+  /** Begins with a full disk: appends are rejected until this member is written. */
+  beginFull(member: CommitMember, problem: WalrusError): void {
+    this.#full = problem;
+    this.enlist(member, 0);
+  }
+
   /** A member is gone, and its accepted data is no longer needed. */
   dismiss(member: CommitMember): void {
     if (member.isEnlisted) this.#members = this.#members.filter((other) => other !== member);

@@ -48,7 +48,7 @@ const BUGS: TrialBugs = {
   },
   RemovedBeforeSynced: {
     file: REPLAY,
-    find: 'arenas.syncAll()',
+    find: 'arenas.syncTouched()',
     replace: 'null',
     trial: 'a replay',
   },
@@ -96,8 +96,26 @@ const BUGS: TrialBugs = {
   },
   OldCatalogProvesNew: {
     file: 'node/storage/catalog.ts',
-    find: "this.#writing?.kind === 'rewrite' ? 0 : this.#synced",
-    replace: 'this.#synced',
+    find: "this.#writing?.kind === 'rewrite' ? 0 : this.#synced.length",
+    replace: 'this.#synced.length',
+    trial: 'the catalog',
+  },
+  SummaryBeforeSync: {
+    file: 'node/storage/replicaLog.ts',
+    find: 'this.#context.onWritten(this.#groupSummary, isSynced)',
+    replace: 'this.#context.onWritten(this.summarize(), isSynced)',
+    trial: 'the checkpoint',
+  },
+  SealNotRevoked: {
+    file: 'node/storage/replica.ts',
+    find: 'this.#context.checkpoint.reopen(this.segmentId)',
+    replace: 'null',
+    trial: 'a sealed summary',
+  },
+  RewriteNotAnnounced: {
+    file: 'node/storage/checkpoint.ts',
+    find: 'this.#exists ? [write, SYNC] : []',
+    replace: '[]',
     trial: 'the catalog',
   },
   GapIgnored: { file: REPLAY, find: 'gap >= 0', replace: 'false', trial: 'damaged entries' },
@@ -192,8 +210,21 @@ test('journaled records wait for space in their blocks, also through a crash', (
   world.clock.advance(2000);
   expect(world.engine.problem?.code).toBe('DISK_FULL');
   world.checkContent();
-  expect(() => world.crash()).toThrow('the disk is full');
+  // The second start finds the journal again.
+  for (let start = 0; start < 2; start += 1) {
+    disk.crash();
+    disk.faults = { ...faults, capacityBytes: disk.usedBytes() };
+    world.restart();
+    world.clock.advance(2000);
+    expect([world.engine.problem?.code, journalTags(disk).length]).toEqual(['DISK_FULL', 1]);
+    expect(() => world.append(2)).toThrow('the disk is full');
+  }
   disk.faults = faults;
+  world.clock.advance(2000);
+  expect([world.engine.problem, journalTags(disk)]).toEqual([null, []]);
+  world.appendToAll();
+  world.clock.run();
+  disk.crash();
   world.restart();
 });
 

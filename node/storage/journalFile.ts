@@ -11,6 +11,7 @@ import { PAGE_BYTES, type Disk } from '../../base/system/disk.ts';
 import { writeOf, type DiskOperation, type DiskQueue } from '../../base/system/diskQueue.ts';
 import { randomBytes, type Random } from '../../base/system/random.ts';
 import { MIB } from '../../base/units.ts';
+import type { CommitTask } from './commitPlan.ts';
 import { STORAGE_DIRECTORY } from './geometry.ts';
 import { JOURNAL_TAG_BYTES } from './journalRecord.ts';
 
@@ -55,6 +56,7 @@ export class JournalFile {
   ready: OpenJournal | null = null;
   readonly #options: JournalFileOptions;
   #isBegun = false;
+  #keptPaths: readonly string[] = [];
   #retry: Timer | null = null;
   #isClosed = false;
 
@@ -114,6 +116,36 @@ export class JournalFile {
     const { disk, setHasJournal } = this.#options;
     setHasJournal(false);
     for (const tag of journalTags(disk)) disk.remove(journalPath(tag));
+  }
+
+  /**
+   * Keeps the file of an earlier process, whose data has found no space in the blocks. It is
+   * written again, as its last sync may have failed (docs/adr/0160).
+   * @throws {WalrusError} DISK_FAILED
+   */
+  keep(): void {
+    const { disk } = this.#options;
+    this.#isBegun = true;
+    this.#keptPaths = journalTags(disk).map(journalPath);
+    for (const path of this.#keptPaths) {
+      const file = disk.open(path);
+      try {
+        const bytes = new Uint8Array(file.sizeBytes());
+        file.write(bytes.subarray(0, file.read(bytes, 0)), 0);
+        file.sync();
+      } finally {
+        file.close();
+      }
+    }
+  }
+
+  /** Removes that file with the next group, and then allows a new one. */
+  removeKept(addTask: (task: CommitTask) => void): void {
+    this.#options.setHasJournal(false);
+    addTask({
+      operations: this.#keptPaths.map((path) => ({ kind: 'remove', path })),
+      onDone: () => (this.#isBegun = false),
+    });
   }
 
   close(): void {

@@ -53,7 +53,7 @@ export function replayJournal({ disk, arenas, state, onJournalDamage }: ReplayOp
         redoBlock(arenas, { replica, sequence, block }, redo);
     }
   }
-  arenas.syncAll();
+  arenas.syncTouched();
 }
 
 function liveRecords(disk: Disk, onProblem: (problem: string) => void): FoundRecord[] {
@@ -109,8 +109,8 @@ function redoBlock(arenas: ArenaSet, target: Target, { entries, provenEnd }: Red
   const { block, sequence } = target;
   // The block's first entry has no mark, and overwrites the one that is there.
   const proven = Math.max(markOf(arenas, target), provenEnd > 0 ? placeOf(sequence, provenEnd) : 0);
-  for (const { bytes, position } of entries) arenas.write(bytes, block.address + position);
-  if (proven > 0) arenas.write(encodeMark(block, proven), block.address + MARK_START);
+  for (const { bytes, position } of entries) arenas.restore(bytes, block.address + position);
+  if (proven > 0) arenas.restore(encodeMark(block, proven), block.address + MARK_START);
 }
 
 function markOf(arenas: ArenaSet, { replica, sequence }: Target): number {

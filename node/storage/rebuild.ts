@@ -40,7 +40,11 @@ export class ReplicaRebuild implements Rebuild {
     this.#onPlaced = onPlaced;
     this.#replica = replica;
     const record = { ...replica.log.record, blocks: [] };
-    this.#log = new ReplicaLog({ ...context, catalog: this.#catalog }, record);
+    // Until it is in place, the checkpoint keeps the proof of the damaged copy.
+    const onWritten: StorageContext['onWritten'] = (summary, isSynced) => {
+      if (this.#catalog.target) context.onWritten(summary, isSynced);
+    };
+    this.#log = new ReplicaLog({ ...context, catalog: this.#catalog, onWritten }, record);
   }
 
   get tail(): Offset {
@@ -97,6 +101,7 @@ export class ReplicaRebuild implements Rebuild {
     const oldBlocks = old.record.blocks.splice(0); // so that no late mark is written into them
     this.#catalog.target = catalog;
     catalog.append({ kind: 'REPLACE', segmentId, blocks: record.blocks });
+    commit.enlist(this.#log, 0); // for its summary
     commit.afterCommit(() => {
       for (const { address, blockClass } of oldBlocks) allocator.free(address, blockClass);
     });

@@ -15,14 +15,18 @@
  * A part that cannot be read counts as damage of this replica (R3: unknown). The others are served
  * in any case.
  *
- * The recovery begins with the last block before which everything is proven, so a start does not
- * take longer with more data (docs/adr/0161). Record data is checked from the proven place on.
- * Everything else is checked when it is read, and by the scrub.
+ * The checkpoint is one more proof, which survives if the end of a file is lost with its marks
+ * (D3).
+ *
+ * The recovery begins where the replica's summary ends, or with a later block before which
+ * everything is proven (docs/adr/0161). Record data is checked from the proven place on. Everything
+ * else is checked when it is read, and by the scrub.
  */
+import { assertDefined } from '../../base/assert.ts';
 import type { WalrusError } from '../../base/errors.ts';
 import { MIB } from '../../base/units.ts';
 import { computeBatchCrc, crcOf } from '../../protocol/recordBatch.ts';
-import { peekBlockStart, type BlockStart } from './blockCheck.ts';
+import { peekBlockStart, readBlockStart, type BlockStart } from './blockCheck.ts';
 import { BLOCK_DATA_START, type BlockHeader } from './blockHeader.ts';
 import { damageError, unreadable } from './damage.ts';
 import { chainDigest } from './digest.ts';
@@ -31,7 +35,9 @@ import { FRAME_HEADER_BYTES, FRAME_PEEK_BYTES, frameBytes, type Frame } from './
 import { BLOCK_SPAN, blockBytes, placeOf } from './geometry.ts';
 import type { ReplicaLog } from './replicaLog.ts';
 import type { BlockRef } from './replicaRecord.ts';
+import type { ReplicaSummary } from './replicaSummary.ts';
 import type { StorageContext } from './storageContext.ts';
+import { restoreSummary } from './summaryCheck.ts';
 
 export interface Recovered {
   readonly damage: WalrusError | null;
@@ -66,6 +72,10 @@ export interface RecoverOptions {
   readonly rewrites: boolean;
   /** An offset up to which the log is known from elsewhere to have been durable. */
   readonly provenTail: number;
+  /** The same for the headers of its first blocks. */
+  readonly provenBlockCount: number;
+  /** A summary that was checked. */
+  readonly from: ReplicaSummary | null;
 }
 
 /**
@@ -77,12 +87,16 @@ export function recoverLog(tools: Tools, log: ReplicaLog, options: RecoverOption
   const none = { first: 0, sizeBefore: 0, blockIndex: -1, position: 0 };
   const walk: Walk = { log, ...none, proven: 0, markedPlace: 0 };
   const { blocks } = log.record;
-  const missing = blocks.findIndex(({ address }) => !tools.arenas.holds(address));
+  const missing = blocks.findIndex(({ address }, at) =>
+    at < options.provenBlockCount ? !tools.arenas.reaches(address) : !tools.arenas.holds(address),
+  );
   const blockCount = missing < 0 ? blocks.length : missing;
   let rest: readonly number[];
   try {
-    passOverProven(tools, walk, blockCount);
-    walkBlocks(tools, walk, blockCount);
+    const { from } = options;
+    const isPassed = passOverProven(tools, walk, { blockCount, known: from?.blockCount ?? 1 });
+    const next = from && !isPassed ? resume(tools, walk, from) : walk.first;
+    walkBlocks(tools, walk, { next, blockCount });
     rest = scanRest(tools, walk, blockCount);
     const endPlace = goodPlace(walk);
     if (walk.proven < endPlace) checkBodies(tools, walk);
@@ -130,7 +144,7 @@ function rewriteUnproven(tools: Tools, walk: Walk): string | null {
       } catch (error) {
         return unreadable(error);
       }
-      tools.arenas.write(slice, block.address + at);
+      tools.arenas.restore(slice, block.address + at);
       at += slice.length;
     }
   }
@@ -142,11 +156,16 @@ function goodPlace(walk: Walk): number {
 }
 
 /**
- * Continues from the last block before which everything was durable. A log without marks has none.
+ * Continues from the last block before which everything was durable, unless that is one of the
+ * first `known`. A log without marks has none. @returns whether there is such a block
  */
-function passOverProven(tools: Tools, walk: Walk, blockCount: number): void {
+function passOverProven(
+  tools: Tools,
+  walk: Walk,
+  { blockCount, known }: { readonly blockCount: number; readonly known: number },
+): boolean {
   const { log } = walk;
-  for (let i = blockCount - 1; i > 0; i -= 1) {
+  for (let i = blockCount - 1; i >= known; i -= 1) {
     const { header, markedPlace } = startOf(tools, log, i);
     walk.proven = Math.max(walk.proven, markedPlace);
     if (header === null || walk.proven <= i * BLOCK_SPAN) continue;
@@ -159,8 +178,23 @@ function passOverProven(tools: Tools, walk: Walk, blockCount: number): void {
     log.digest.low = header.digestLow;
     log.maxTimestamp = header.maxTimestampBefore;
     log.earlier = new EarlierBlocks(tools, log.record, header);
-    return;
+    return true;
   }
+  return false;
+}
+
+/** Continues from the end of a summary, through the rest of its block. @returns the next block */
+function resume(tools: Tools, walk: Walk, summary: ReplicaSummary): number {
+  const { log } = walk;
+  restoreSummary(tools, log, summary);
+  walk.first = summary.blockCount - 1;
+  walk.sizeBefore = summary.sizeBytes - summary.end;
+  walk.blockIndex = walk.first;
+  walk.position = summary.end;
+  walk.markedPlace = readBlockStart(tools, log.record, walk.first).markedPlace;
+  walk.proven = Math.max(walk.proven, walk.markedPlace, goodPlace(walk));
+  walkFrames(tools, walk);
+  return summary.blockCount;
 }
 
 /** If a block cannot be read, this is noticed later, if the recovery gets there. */
@@ -173,19 +207,26 @@ function startOf(tools: Tools, log: ReplicaLog, sequence: number): BlockStart {
   }
 }
 
-function walkBlocks(tools: Tools, walk: Walk, blockCount: number): void {
+function walkBlocks(
+  tools: Tools,
+  walk: Walk,
+  { next, blockCount }: { readonly next: number; readonly blockCount: number },
+): void {
   const { log } = walk;
-  for (let i = walk.first; i < blockCount; i += 1) {
-    const block = log.record.blocks[i];
-    if (!block || !openBlock(tools, walk, i)) return;
+  for (let i = next; i < blockCount && openBlock(tools, walk, i); i += 1) {
     walk.blockIndex = i;
     walk.position = BLOCK_DATA_START;
+    log.lastFramePosition = 0;
     log.noteBatch(goodPlace(walk), log.tail);
-    while (tools.peeker.peek(block, walk.position) && acceptFrame(walk, tools.peeker.frame)) {
-      walk.position += frameBytes(tools.peeker.frame.batchLength);
-    }
-    block.end = walk.position;
+    walkFrames(tools, walk);
   }
+}
+
+function walkFrames({ peeker }: Tools, walk: Walk): void {
+  const block = assertDefined(walk.log.record.blocks[walk.blockIndex], 'A walk is in a block');
+  while (peeker.peek(block, walk.position) && acceptFrame(walk, peeker.frame))
+    walk.position += frameBytes(peeker.frame.batchLength);
+  block.end = walk.position;
 }
 
 /** Whether the header of a block continues the intact part. */
@@ -212,6 +253,7 @@ function acceptFrame(walk: Walk, frame: Frame): boolean {
   chainDigest(digest, frame.baseOffset, frame.span, frame.crc);
   if (digest.high !== frame.digestHigh || digest.low !== frame.digestLow) return false;
   log.noteBatch(goodPlace(walk), frame.baseOffset);
+  log.lastFramePosition = walk.position;
   log.digest.high = digest.high;
   log.digest.low = digest.low;
   log.tail += frame.span;
@@ -269,7 +311,7 @@ function checkBodies(tools: Tools, walk: Walk): void {
   const { log } = walk;
   // Nothing is proven before the first sync. In that case, all record data is checked, from the
   // first batch on.
-  const entry = log.index.floorByPlace(Math.max(walk.proven, BLOCK_DATA_START));
+  const entry = log.index.floorByPlace(walk.proven) ?? log.index.first;
   if (!entry) return; // a log without blocks
   const endPlace = goodPlace(walk);
   const cursor = log.cursorAt(entry.place);
@@ -285,6 +327,7 @@ function checkBodies(tools: Tools, walk: Walk): void {
       walk.position = cursor.position;
       block.end = cursor.position;
       log.tail = state.tail;
+      log.lastFramePosition = 0; // unknown, so the next start reads this block again
       Object.assign(log.digest, { high: state.high, low: state.low });
       log.maxTimestamp = maxTimestamp;
       log.index.truncate(place);
@@ -328,7 +371,7 @@ function noteSize({ log, first, sizeBefore }: Walk): void {
 function cutOff(tools: Tools, walk: Walk, rest: readonly number[]): Recovered {
   const { log } = walk;
   const { blocks } = log.record;
-  for (const address of rest) tools.arenas.write(new Uint8Array(FRAME_HEADER_BYTES), address);
+  for (const address of rest) tools.arenas.restore(new Uint8Array(FRAME_HEADER_BYTES), address);
   if (rest.length > 0) tools.peeker.reset();
   const goodCount = walk.blockIndex + 1;
   const removedBlocks = goodCount < blocks.length ? blocks.splice(goodCount) : NO_BLOCKS;

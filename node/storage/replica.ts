@@ -34,6 +34,8 @@ type Boundary = Pick<IndexEntry, 'offset' | 'place'>;
 export class StoredReplica implements Replica {
   readonly segmentId: SegmentId;
   damage: WalrusError | null = null;
+  /** Whether its summary says that no frame follows. */
+  isSealed = false;
   readonly #context: StorageContext;
   #log: ReplicaLog | ColdLog;
   #isUsed = false;
@@ -73,10 +75,15 @@ export class StoredReplica implements Replica {
 
   /** Packs the log if it is at rest, and has not been used since the last call. */
   cool(): void {
-    const log = this.#log;
-    const isUsed = this.#isUsed;
+    if (!this.#isUsed) this.pack();
     this.#isUsed = false;
-    if (isUsed || log instanceof ColdLog || !log.isAtRest || this.damage) return;
+  }
+
+  /** Packs the log if it is at rest. */
+  pack(): void {
+    const log = this.#log;
+    this.#isUsed = false;
+    if (log instanceof ColdLog || !log.isAtRest || this.damage) return;
     this.#log = new ColdLog(this.#context, log);
     this.#lastFound = null;
     this.#context.warmIds.delete(this.segmentId);
@@ -132,8 +139,14 @@ export class StoredReplica implements Replica {
     if (credentials.isChecked !== true) this.#checkContent(batch);
     if (baseOffsetOf(batch) !== this.log.tail) return this.#repeat(batch);
     this.#context.commit.assertWritable(frameBytes(batch.length));
+    this.#reopen();
     this.log.push(batch);
     return this.tail;
+  }
+
+  #reopen(): void {
+    if (this.isSealed) this.#context.checkpoint.reopen(this.segmentId);
+    this.isSealed = false;
   }
 
   /**
@@ -145,6 +158,7 @@ export class StoredReplica implements Replica {
     this.#checkExists();
     const { problem } = this.#context.commit;
     if (problem) throw problem;
+    this.#reopen();
     this.log.reserve(batchBytes);
     return this.log.reservedBytes;
   }
@@ -394,6 +408,7 @@ export class StoredReplica implements Replica {
     this.#lastFound = null;
     this.#log = log;
     this.damage = null;
+    this.isSealed = false;
     return old;
   }
 

@@ -33,6 +33,7 @@ import type { JournalEntry } from './journalRecord.ts';
 import type { ByteRange } from './pageLoader.ts';
 import { RecentWrites } from './recentWrites.ts';
 import { addBlock, type BlockRef, type ReplicaRecord } from './replicaRecord.ts';
+import type { ReplicaSummary } from './replicaSummary.ts';
 import { SegmentIndex, type IndexEntry } from './segmentIndex.ts';
 import type { StorageContext } from './storageContext.ts';
 import { Staging } from './staging.ts';
@@ -62,6 +63,8 @@ export class ReplicaLog implements CommitMember {
   /** The latest time of all batches; -Infinity in an empty log. */
   maxTimestamp = -Infinity;
   sizeBytes = 0;
+  /** In the last block; 0 if that has no frame, or this log has not come across it. */
+  lastFramePosition = 0;
   /** All of the log below this place is durable. */
   syncedPlace = 0;
   onDurable: ((durableTail: number) => void) | null = null;
@@ -73,6 +76,7 @@ export class ReplicaLog implements CommitMember {
   #keptGroups = 0;
   #groupTail = 0;
   #groupPlace = 0;
+  #groupSummary: ReplicaSummary | null = null;
 
   constructor(context: StorageContext, record: ReplicaRecord) {
     this.#context = context;
@@ -129,6 +133,7 @@ export class ReplicaLog implements CommitMember {
     chainDigest(this.digest, baseOffset, span, crcOf(batch));
     this.maxTimestamp = Math.max(this.maxTimestamp, latestTimestampOf(batch));
     this.#stage(block, size, batch);
+    this.lastFramePosition = block.end;
     block.end += size;
     this.sizeBytes += size;
     this.tail = baseOffset + span;
@@ -225,6 +230,7 @@ export class ReplicaLog implements CommitMember {
     catalog.append({ kind: 'ALLOCATE', segmentId, block });
     const sequence = blocks.length;
     addBlock(this.record, block);
+    this.lastFramePosition = 0;
     const run = this.#runAt(address, BLOCK_DATA_START + frameSize);
     run.framesStart = BLOCK_DATA_START;
     encodeBlockHeader(run.buffer, run.reserve(BLOCK_DATA_START), {
@@ -305,10 +311,34 @@ export class ReplicaLog implements CommitMember {
   beginGroup(): void {
     this.#groupTail = this.tail;
     this.#groupPlace = this.endPlace;
+    this.#groupSummary = this.summarize();
+  }
+
+  /** Describes all that is accepted; null without a block. */
+  summarize(): ReplicaSummary | null {
+    const { blocks, segmentId } = this.record;
+    const last = blocks.at(-1);
+    if (!last) return null;
+    return {
+      state: 'open',
+      segmentId,
+      blockCount: blocks.length,
+      boot: last.boot,
+      count: last.count,
+      end: last.end,
+      lastFramePosition: this.lastFramePosition,
+      digestHigh: this.digest.high,
+      digestLow: this.digest.low,
+      tail: this.tail,
+      sizeBytes: this.sizeBytes,
+      maxTimestamp: this.maxTimestamp,
+    };
   }
 
   endGroup(isSynced: boolean): void {
     if (isSynced) this.syncedPlace = this.#groupPlace;
+    if (this.#groupSummary) this.#context.onWritten(this.#groupSummary, isSynced);
+    this.#groupSummary = null;
     if (this.#groupTail <= this.durableTail) return;
     this.#recent ??= new RecentWrites();
     this.#recent.note(this.durableTail, this.#context.deviceReads.cacheTimeMs);
@@ -338,6 +368,7 @@ export class ReplicaLog implements CommitMember {
   discard(): void {
     if (this.#isHolder) this.#context.journal.releaseDeleted(this);
     this.isDiscarded = true;
+    this.#groupSummary = null;
     this.#staging?.discard();
   }
 

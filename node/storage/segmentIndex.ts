@@ -28,6 +28,10 @@ export class SegmentIndex {
     return this.#numbers.length / STRIDE;
   }
 
+  get first(): IndexEntry | undefined {
+    return this.count > 0 ? this.#entryAt(0) : undefined;
+  }
+
   /** Whether a batch at this place is far enough from the last entry to get its own. */
   wants(place: number): boolean {
     const last = this.#numbers.length - STRIDE;

@@ -4,12 +4,14 @@ import type { ArenaSet } from './arenaSet.ts';
 import type { BlockAllocator } from './blockAllocator.ts';
 import type { BlockEpoch } from './blockHeader.ts';
 import type { CatalogRecord } from './catalogRecord.ts';
+import type { Checkpoint } from './checkpoint.ts';
 import type { FrameHeader } from './frame.ts';
 import type { FramePeeker } from './framePeeker.ts';
 import type { GroupCommit } from './groupCommit.ts';
 import type { Journal } from './journal.ts';
 import type { DeviceReads } from './deviceReads.ts';
 import type { BlockRef } from './replicaRecord.ts';
+import type { ReplicaSummary } from './replicaSummary.ts';
 import type { SegmentIndex } from './segmentIndex.ts';
 import type { SnapshotFiles } from './snapshotFiles.ts';
 import type { StreamWriter } from './streamWriter.ts';
@@ -26,6 +28,7 @@ export interface StorageContext {
   readonly arenas: ArenaSet;
   readonly allocator: BlockAllocator;
   readonly catalog: CatalogLog;
+  readonly checkpoint: Checkpoint;
   readonly commit: GroupCommit;
   readonly journal: Journal;
   readonly snapshotFiles: SnapshotFiles;
@@ -51,6 +54,8 @@ export interface StorageContext {
   readonly raiseFormat: (formatVersion: number) => void;
   /** @throws {WalrusError} DISK_FULL if a replica's next block would take of a `SpaceReserve`. */
   readonly checkReserve: (segmentId: SegmentId, sizeBytes: number) => void;
+  /** A group has written a replica this far. */
+  readonly onWritten: (summary: ReplicaSummary, isSynced: boolean) => void;
   /** A replica was found to be damaged. Called in the middle of the operation that has found it. */
   readonly onDamage: (segmentId: number) => void;
 }

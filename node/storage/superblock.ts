@@ -26,7 +26,6 @@ import { fromHex, toHex, ByteWriter, encodeUtf8, bytesEqual } from '../../base/b
 import { crc32c } from '../../base/binary/crc32c.ts';
 import type { Disk, DiskFile } from '../../base/system/disk.ts';
 import { writeOf, type DiskOperation } from '../../base/system/diskQueue.ts';
-import { runBlocking } from '../../base/system/operationRunner.ts';
 import { isWalrusError, WalrusError } from '../../base/errors.ts';
 import { isCount, nodeId } from '../../base/units.ts';
 import { FORMAT_VERSION, NOTES_FORMAT_VERSION, STORAGE_DIRECTORY } from './geometry.ts';
@@ -161,11 +160,6 @@ export function superblockWrites(superblock: Superblock, firstSlot: 0 | 1): Disk
     writeOf(SUPERBLOCK_PATH, bytes, slot * SLOT_BYTES),
     { kind: 'sync', path: SUPERBLOCK_PATH },
   ]);
-}
-
-/** Runs them, blocking. */
-export function writeSuperblocks(disk: Disk, superblock: Superblock, firstSlot: 0 | 1): void {
-  runBlocking(disk, superblockWrites(superblock, firstSlot));
 }
 
 /** Creates the superblock file, with the same content in both slots, atomically and durably. */

@@ -230,6 +230,11 @@ export interface StorageEngine {
   eachReplica(): Iterable<Replica>;
   /** Moves replicas off the heap that have no listener, and were not used since the last call. */
   coolUnused(): Sliced;
+  /**
+   * Records which replicas have all of a sealed segment, so that no start reads them. It asks only
+   * about those that were not so far.
+   */
+  noteSealed(isComplete: (replica: Replica) => boolean): Sliced;
   replica(segmentId: SegmentId): Replica | undefined;
   /**
    * Creates a replica; durable with the first group commit after it (so before any of its data is).

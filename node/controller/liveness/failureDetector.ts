@@ -115,6 +115,9 @@ function findUnleadable(
   nowMs: number,
 ): readonly SegmentRecord[] {
   const found: SegmentRecord[] = [];
+  const hasSpace = ({ nodeId }: NodeRecord): boolean =>
+    sessions.beatOf(nodeId)?.isDiskFull === false;
+  const isAllFull = ![...metadata.nodes.values()].some(hasSpace);
   for (const { nodeId } of metadata.nodes.values()) {
     const beat = sessions.beatOf(nodeId);
     const led = (ids: readonly SegmentId[] = []): SegmentRecord[] =>
@@ -124,7 +127,10 @@ function findUnleadable(
         .filter((segment) => segment !== undefined);
     const isDue = (segment: SegmentRecord): boolean => {
       const ageMs = nowMs - segment.openedAtMs;
-      return ageMs < 0 || ageMs >= replacePauseMs(metadata, segment); // below 0: the clock was put back
+      const pauseMs = replacePauseMs(metadata, segment);
+      // No other leader could begin either, and each recovery takes of the last space.
+      if (isAllFull && pauseMs > 0) return false;
+      return ageMs < 0 || ageMs >= pauseMs; // below 0: the clock was put back
     };
     found.push(...led(beat?.damagedSegmentIds), ...led(beat?.unledSegmentIds).filter(isDue));
   }

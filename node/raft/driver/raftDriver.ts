@@ -38,6 +38,7 @@ import type {
 } from '../types.ts';
 import { NEEDS_SPACE, errorOf, notLeader, outOfSpace } from './failures.ts';
 import { overloaded, shuttingDown, transferTimedOut } from './failures.ts';
+import { BackgroundSync } from '../../../base/system/backgroundSync.ts';
 import { beginBoot, openLog, restoreState } from './openLog.ts';
 import { DEFAULT_DRIVER_SETTINGS } from './options.ts';
 import type { RaftDriverOptions, RaftDriverSettings } from './options.ts';
@@ -77,6 +78,7 @@ export class RaftDriver implements RaftNode {
   #hasChanged = false;
   #transfer: TransferWaiter | null = null;
   /** The newest write to the log, and whether a sync is in progress. */
+  readonly #proofSync: BackgroundSync | null;
   #writtenId = 0;
   #persistedId = 0;
   #isSyncing = false;
@@ -99,6 +101,9 @@ export class RaftDriver implements RaftNode {
     this.#raft = newRaft({ id, random, persisted, options: options.raftOptions ?? {} });
     const onFailed = (error: WalrusError): void => this.#fail(error);
     writes.useQueue(disk.openQueue(clock), clock, onFailed);
+    const { syncedPath } = this.#log;
+    this.#proofSync =
+      syncedPath === null ? null : new BackgroundSync(disk.open(syncedPath), clock, onFailed);
     this.#peers = new PeerMessages({
       ...options,
       raft: this.#raft,
@@ -303,6 +308,7 @@ export class RaftDriver implements RaftNode {
     this.#transfer?.reject(shuttingDown());
     this.#transfer = null;
     this.#snapshots.stop();
+    this.#proofSync?.close();
     this.closed = this.#writes.close();
   }
 
@@ -435,6 +441,7 @@ export class RaftDriver implements RaftNode {
     this.#log.mark();
     this.#writes.whenDone(() => {
       this.#isSyncing = false;
+      this.#proofSync?.request();
       this.#persistedId = writeId;
       this.#handle({ type: 'Persisted', writeId });
       this.#orFail(() => {

@@ -9,7 +9,7 @@
  * synced is written again at start (docs/adr/0160).
  *
  * Files in the directory: `log-<sequence>` (format.ts), `snapshot-<index>` (snapshotFile.ts),
- * `spare-<n>`.
+ * `spare-<n>`, `synced` (syncedFile.ts).
  */
 import { assert, assertDefined } from '../../../base/assert.ts';
 import { ByteWriter, encodeUtf8 } from '../../../base/binary/bytes.ts';
@@ -38,6 +38,7 @@ import type { Replayed, SegmentFile } from './recovery.ts';
 import { SnapshotFiles } from './snapshotFile.ts';
 import type { SnapshotWriter } from './snapshotWriter.ts';
 import { SpareFiles } from './spareFiles.ts';
+import { ensureSynced, recordSynced, syncedPath } from './syncedFile.ts';
 
 export const DEFAULT_SEGMENT_BYTES = 4 * MIB;
 const NO_PAYLOAD = new Uint8Array(0);
@@ -76,6 +77,8 @@ export class RaftLog {
   #baseTerm: Term;
   #entries: Entry[];
   readonly #writes: OrderedWrites;
+  /** Of the file that says how far the log is synced; null if a full disk had no space for it. */
+  readonly syncedPath: string | null;
   /** The content of the disk, for `newRaft` and the state machine. */
   readonly recovered: {
     readonly persisted: PersistedState;
@@ -104,6 +107,7 @@ export class RaftLog {
     this.#spares = new SpareFiles(disk, writes, directory, segmentBytes);
     const newest = this.#snapshots.loadNewest();
     const found = replay(disk, directory, newest?.info ?? null);
+    this.syncedPath = ensureSynced(disk, directory) ? syncedPath(directory) : null;
     this.#hardState = found.hardState;
     this.#baseIndex = found.baseIndex;
     this.#baseTerm = found.baseTerm;
@@ -243,8 +247,11 @@ export class RaftLog {
 
   /** Syncs everything written so far. */
   sync(): void {
-    this.#writes.add({ kind: 'sync', path: this.#current.segment.path });
-    this.#current.syncedTo = this.#current.end;
+    const { segment, end } = this.#current;
+    this.#writes.add({ kind: 'sync', path: segment.path });
+    this.#current.syncedTo = end;
+    if (this.syncedPath !== null)
+      this.#writes.add(recordSynced(this.#directory, { sequence: segment.sequence, end }));
   }
 
   /**

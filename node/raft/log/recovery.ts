@@ -3,6 +3,7 @@
  * where the valid entries begin. Anything that a crash cannot explain is an error, never a shorter
  * log.
  */
+import { REPLACE_DISK } from '../../../base/cluster/diskAdvice.ts';
 import type { Disk } from '../../../base/system/disk.ts';
 import { messageOf } from '../../../base/errors.ts';
 import { logIndex, term } from '../../../base/units.ts';
@@ -17,6 +18,7 @@ import { corrupt, decodeHeader, HEADER_BYTES, RECORD_TYPES } from './format.ts';
 import type { LogRecord, SegmentHeader } from './format.ts';
 import { scanSegment } from './segmentScan.ts';
 import type { ScannedSegment } from './segmentScan.ts';
+import { readSynced, syncedPath } from './syncedFile.ts';
 
 const NAME = /^log-([0-9a-f]{16})$/;
 
@@ -75,7 +77,19 @@ export function replay(disk: Disk, directory: string, snapshot: SnapshotInfo | n
     if (position === 0) startAt(state, header);
     segments.push({ path, sequence: header.sequence, maxIndex: replaySegment(state, last, path) });
   }
+  checkEnd(disk, directory, last);
   return { segments, last, hardState: state.hardState, ...settle(state, snapshot, directory) };
+}
+
+/** A file that has lost its end has also lost the records that say so. */
+function checkEnd(disk: Disk, directory: string, last: ScannedSegment | null): void {
+  const synced = readSynced(disk, directory);
+  const sequence = last?.header.sequence ?? 0;
+  if (synced === null || synced.sequence < sequence) return;
+  const end = synced.sequence === sequence ? (last?.end ?? 0) : 0;
+  if (end >= synced.end) return;
+  const problem = `it is missing, cut short or an older copy, as ${syncedPath(directory)} shows; ${REPLACE_DISK}`;
+  throw corrupt(segmentPath(directory, synced.sequence), problem, end);
 }
 
 function readHeader(disk: Disk, path: string): SegmentHeader {

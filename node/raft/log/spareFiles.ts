@@ -5,6 +5,7 @@
  */
 import { PAGE_BYTES, type Disk } from '../../../base/system/disk.ts';
 import { writeOf, type DiskOperation } from '../../../base/system/diskQueue.ts';
+import { failureOf, takenBytesOf } from '../../../base/system/operationRunner.ts';
 import { KIB } from '../../../base/units.ts';
 import type { OrderedWrites } from './orderedWrites.ts';
 
@@ -13,7 +14,7 @@ const SPARES_MAX = 2;
 const SLICE_BYTES = 256 * KIB;
 /** Linux caches each write as one folio, and a sync walks through all of a changed folio. */
 const ZEROS = new Uint8Array(PAGE_BYTES);
-const NAME = /^spare-[0-9]+$/;
+const NAME = /^spare-([0-9]+)$/;
 
 export class SpareFiles {
   /** Whether the last slice of a spare found the disk full. */
@@ -26,13 +27,20 @@ export class SpareFiles {
   #making: { readonly path: string; written: number } | null = null;
   #isWriting = false;
 
-  /** Removes spare files of an earlier process, because they may be incomplete. */
+  /** Keeps the complete spare files of an earlier process, whose space others might take. */
   constructor(disk: Disk, writes: OrderedWrites, directory: string, sizeBytes: number) {
     this.#writes = writes;
     this.#directory = directory;
     this.#sizeBytes = sizeBytes;
-    for (const name of disk.list(directory))
-      if (NAME.test(name)) disk.remove(`${directory}/${name}`);
+    for (const name of disk.list(directory)) {
+      const number = Number(NAME.exec(name)?.[1]);
+      if (Number.isNaN(number)) continue;
+      const path = `${directory}/${name}`;
+      this.#nextNumber = Math.max(this.#nextNumber, number + 1);
+      if (this.#ready.length < SPARES_MAX && takesBytes(disk, path, sizeBytes))
+        this.#ready.push(path);
+      else disk.remove(path);
+    }
   }
 
   #newPath(): string {
@@ -92,4 +100,15 @@ export class SpareFiles {
       this.#writes.add({ kind: 'syncDirectory', path: this.#directory });
     }
   }
+}
+
+/** Whether a file has this much space of its own. Its content does not matter. */
+function takesBytes(disk: Disk, path: string, sizeBytes: number): boolean {
+  let takenBytes = 0;
+  failureOf(() => {
+    const file = disk.open(path);
+    takenBytes = takenBytesOf(file);
+    file.close();
+  });
+  return takenBytes >= sizeBytes;
 }

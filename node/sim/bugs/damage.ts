@@ -25,6 +25,38 @@ export const DAMAGE_BUGS: readonly PlantedBug[] = [
     ],
   },
   {
+    name: 'CutArenaIsTorn',
+    focus: 'damageFileAndLose',
+    rule: 'D3',
+    what: 'a replica that ends before its summary counts as torn, and reports its end',
+    foundBy: LOSS,
+    seeds: 40,
+    knownSeed: 7,
+    changes: [
+      {
+        file: 'node/storage/openReplica.ts',
+        find: 'const summary = context.checkpoint.summary(record.segmentId);',
+        replace: 'const summary = context.checkpoint.summary(-1);',
+      },
+    ],
+  },
+  {
+    name: 'CutCatalogIsOlder',
+    focus: 'damageFileAndLose',
+    rule: 'D3',
+    what: 'a catalog that has lost its end opens without its last replicas and blocks',
+    foundBy: LOSS,
+    seeds: 100,
+    knownSeed: 29,
+    changes: [
+      {
+        file: 'node/storage/checkpoint.ts',
+        find: 'if (isWhole === false)',
+        replace: 'if (isWhole === false && records.length < 0)',
+      },
+    ],
+  },
+  {
     name: 'SyncedByRestart',
     focus: 'failedSync',
     rule: 'W3',

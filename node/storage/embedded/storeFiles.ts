@@ -120,7 +120,7 @@ export class StoreFiles implements CommitObserver {
       if (!this.isSynced) this.#syncCatalog();
       engine.noteRegistered(); // this voids the last process's ends, which the notes have now
     } catch (error) {
-      engine.parts.commit.stop();
+      engine.abandon();
       throw error;
     }
     this.ends.write();
@@ -139,6 +139,8 @@ export class StoreFiles implements CommitObserver {
       logger: withoutReplicas(logger),
       expected: { clusterId: EMBEDDED_CLUSTER_ID },
       sharedDisk: { limitBytes: this.#arenaBytesMax },
+      // It has its own proofs, and a backup may have been copied over its files.
+      onOutdatedFile: () => undefined,
       provenTails: (state) => recovery.provenTails(state),
     });
   }

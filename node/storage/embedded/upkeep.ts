@@ -2,6 +2,7 @@
  * The background work of a store: it releases idle buffers, shrinks the files, and syncs now and
  * then if writes do not. Activity starts each timer, so a store at rest has none.
  */
+import { atOnce } from '../../../base/scheduling/sliced.ts';
 import type { Clock, Timer } from '../../../base/system/clock.ts';
 import { CHUNK_BYTES } from '../geometry.ts';
 import type { StoreFiles } from './storeFiles.ts';
@@ -22,6 +23,7 @@ interface BufferOwner {
 
 /** See `TopicLog`. */
 interface Log {
+  readonly last: { readonly segmentId: number };
   readonly durableOffset: number;
   seal(sealedOffset: number): void;
   vacate(fromAddress?: number): void;
@@ -63,6 +65,7 @@ export class Upkeep {
   }
 
   readonly #releaseIdle = (): void => {
+    this.#noteSealed();
     for (const [owner, wasUsed] of this.#owners) {
       if (wasUsed) this.#owners.set(owner, false);
       else {
@@ -118,6 +121,12 @@ export class Upkeep {
       this.#schedule('checkpoint', CHECKPOINT_MS, () => this.#checkpoint(null));
   }
 
+  /** Only the last segment of a topic grows, so a start need not read the others. */
+  #noteSealed(): void {
+    const lastIds = new Set(this.#logs().map(({ last }) => last.segmentId));
+    atOnce(this.#files.engine.noteSealed(({ segmentId }) => !lastIds.has(segmentId)));
+  }
+
   /**
    * Records in the catalog how far the topics are synced. Only then can damage in their records be
    * told from a power cut.
@@ -130,11 +139,12 @@ export class Upkeep {
       else if (beforeClose || !this.#isClosed) {
         for (const log of this.#logs()) log.seal(ends.get(log) ?? 0);
         directory.writeNotes();
+        this.#noteSealed();
       }
       beforeClose?.();
     };
     if (isSynced) onSynced(null);
-    else engine.parts.arenas.syncAllAsync(onSynced);
+    else engine.syncWritten(onSynced);
   }
 
   /** Does the work that is left, and then calls back for the engine to be closed. */

@@ -1,14 +1,18 @@
 /**
- * Trials of the group commit, and of the journal's rules J1-J4. They throw when a rule is broken.
+ * Trials of the group commit, the journal (J1-J4) and the checkpoint (D3, D4). They throw when a
+ * rule is broken.
  */
 import assert from 'node:assert/strict';
 import { isWalrusError, WalrusError } from '../../../base/errors.ts';
+import { atOnce } from '../../../base/scheduling/sliced.ts';
 import { chance } from '../../../base/system/random.ts';
 import { effort } from '../../../base/testing/effort.ts';
 import { testSeeds } from '../../../base/testing/seeds.ts';
 import { KIB, MIB } from '../../../base/units.ts';
 import { BLOCK_DATA_START } from '../blockHeader.ts';
 import { CATALOG_PATH } from '../catalog.ts';
+import { CHECKPOINT_PATH } from '../checkpoint.ts';
+import { STORAGE_DIRECTORY } from '../geometry.ts';
 import { JOURNAL_HEADER_BYTES } from '../journalRecord.ts';
 import { JournalWorld } from './journalWorld.ts';
 
@@ -53,13 +57,15 @@ function crashPoints(): void {
 
 /** Unlike a failed sync, a power failure may keep any part of the group in flight. */
 function tornGroups(): void {
-  const world = new JournalWorld(1, 6);
-  for (let life = 0; life < effort(100, 1000); life += 1) {
-    for (let step = 0; step < 5 + (life % 25); step += 1) world.step();
-    world.checkContent();
-    world.clock.advance(BEFORE_SYNC_MS);
-    world.disk.crash();
-    world.restart();
+  for (const seed of testSeeds(3)) {
+    const world = new JournalWorld(seed, 6);
+    for (let life = 0; life < effort(100, 1000); life += 1) {
+      for (let step = 0; step < 5 + (life % 25); step += 1) world.step();
+      world.checkContent();
+      world.clock.advance(BEFORE_SYNC_MS);
+      world.disk.crash();
+      world.restart();
+    }
   }
 }
 
@@ -99,11 +105,18 @@ function withProvenRecord(): JournalWorld {
   return world;
 }
 
+/** Leaves the journal's own proofs, as a power cut may. */
+function loseCheckpoint({ disk }: JournalWorld): void {
+  disk.remove(CHECKPOINT_PATH);
+  disk.syncDirectory(STORAGE_DIRECTORY);
+}
+
 function damagedData(): void {
   const world = withProvenRecord();
   world.append(1, 50 * KIB); // takes its journaled bytes to the block
   world.clock.advance(PROOF_MS);
   world.disk.rot(world.journalPath, IN_FIRST_DATA);
+  loseCheckpoint(world);
   assert.deepEqual(world.crash().damaged(), [2, 3, 4]);
   const intact = world.replica(1);
   assert.doesNotThrow(() => intact.scrub(intact.baseOffset, 100 * KIB));
@@ -131,6 +144,7 @@ function markKept(): void {
   world.append(id, 8 * KIB);
   world.clock.advance(PROOF_MS);
   world.rot(id, 0, BLOCK_DATA_START + 320);
+  loseCheckpoint(world);
   world.disk.kill();
   assert.deepEqual(world.open().damaged(), [id]);
 }
@@ -176,7 +190,7 @@ function anyWriteLacksSpace(): void {
 /** Each life ends one operation later in a rewrite, during which replicas come and go. */
 function catalogRewrites(): void {
   const snapshot = new Uint8Array(90 * KIB).fill(1);
-  for (let point = 0; point < 14; point += 1) {
+  for (let point = 0; point < 16; point += 1) {
     const world = new JournalWorld(point);
     for (let count = 0; count < 12; count += 1) {
       world.clock.advance(5);
@@ -184,14 +198,39 @@ function catalogRewrites(): void {
       world.replica(id).learnProducers(snapshot);
       world.delete(id);
     }
-    if (point < 13) world.disk.failAfter(point);
+    if (point < 15) world.disk.failAfter(point);
     world.engine.commitNow();
     world.append(world.add());
     world.clock.run();
     world.disk.crash();
     world.restart();
-    if (point === 13) assert.ok(world.disk.open(CATALOG_PATH).sizeBytes() < MIB / 2);
+    if (point === 15) assert.ok(world.disk.open(CATALOG_PATH).sizeBytes() < MIB / 2);
   }
+}
+
+/** The checkpoint is written ahead of a group's data, and the power fails before that is synced. */
+function checkpointInTornGroup(): void {
+  for (const seed of testSeeds(20)) {
+    const world = new JournalWorld(seed);
+    world.append(1, 50 * KIB);
+    world.clock.advance(BEFORE_SYNC_MS / 2);
+    world.append(1, 50 * KIB); // waits for the next group
+    world.disk.hangWrites();
+    while (world.replica(1).durableTail < 2) world.clock.step();
+    world.engine.parts.checkpoint.close(false);
+    world.disk.crash();
+    world.restart();
+  }
+}
+
+/** A sealed summary says that nothing follows. */
+function appendToSealed(): void {
+  const world = new JournalWorld(1);
+  atOnce(world.engine.noteSealed(() => true));
+  world.clock.run();
+  world.appendToAll();
+  world.disk.crash();
+  world.restart();
 }
 
 export const JOURNAL_TRIALS: Readonly<Record<string, () => void>> = {
@@ -206,4 +245,6 @@ export const JOURNAL_TRIALS: Readonly<Record<string, () => void>> = {
   'a deletion leaves the bytes in flight alone': deletedInFlight,
   'writes that find no space are repeated, and not acknowledged before': anyWriteLacksSpace,
   'the catalog takes records while it is rewritten': catalogRewrites,
+  'the checkpoint claims only what is synced': checkpointInTornGroup,
+  'a sealed summary is revoked before an append': appendToSealed,
 };
