@@ -48,6 +48,7 @@ import { restoreReplicas } from './start/replicaRestore.ts';
 import { watchQuorum } from './start/quorumWatch.ts';
 import { ReachedBounds } from './start/reachedBounds.ts';
 import { DiskPreparation } from './start/diskPreparation.ts';
+import { REPLAY_BYTES_MAX } from './replication/replayBudget.ts';
 import { ReplicaHost } from './replication/replicaHost.ts';
 import { Bundler } from './peers/bundler.ts';
 import { ReplicationSender } from './peers/replicationSender.ts';
@@ -57,6 +58,7 @@ import { TransportPeerRpc } from './peers/peerRpc.ts';
 import { encodeRaftEnvelope } from './peers/raftEnvelope.ts';
 import { upkeepParts } from './start/upkeepParts.ts';
 import { MetadataStateMachine } from './state/metadataStateMachine.ts';
+import { unsealedSegmentsOn } from './state/queries.ts';
 import type { ReplicaPlace } from './state/types.ts';
 import { DiskOpening } from './start/diskOpening.ts';
 import type { Engine } from './storage/engine.ts';
@@ -271,6 +273,9 @@ export class WalrusNode {
     parts.cleaner.start();
     parts.tiering.start();
     parts.host.limitMemory(this.#world.heapBytes ?? Infinity);
+    parts.host.limitReplay(this.#options.replayBytesMax ?? REPLAY_BYTES_MAX, () =>
+      unsealedSegmentsOn(parts.metadata.state, parts.self.diskId),
+    );
   }
 
   /** The members or the metadata refuse this disk. */

@@ -1,12 +1,12 @@
 /**
- * The producers' state at an offset of a stored replica, computed from its snapshot and its
- * records. A segment can have a gigabyte, so it is processed piece by piece, with other work in
+ * The producers' state at an offset of a stored replica, computed from its replay point or its
+ * snapshot, and the records since. That is done piece by piece, with other work in
  * between. Requests for the same state share one computation, and the newest results are kept.
  */
 import type { Clock } from '../../base/system/clock.ts';
 import { WalrusError } from '../../base/errors.ts';
 import type { Offset, SegmentId } from '../../base/units.ts';
-import type { Replica } from '../storage/types.ts';
+import type { ReplayPoint, Replica } from '../storage/types.ts';
 import { ProducerStates } from './producerStates.ts';
 
 /** Bytes processed in one turn. */
@@ -37,7 +37,7 @@ export class ProducerFolds {
     const { segmentId } = replica;
     const found = this.#folds.get(segmentId);
     if (found?.end === end) return found.snapshot;
-    const fold: Fold = { end, snapshot: this.#fold(replica, base, end) };
+    const fold: Fold = { end, snapshot: this.#encodedAt(replica, base, end) };
     fold.snapshot.catch(() => {
       if (this.#folds.get(segmentId) === fold) this.#folds.delete(segmentId);
     });
@@ -55,24 +55,52 @@ export class ProducerFolds {
     this.#folds.delete(segmentId);
   }
 
-  async #fold(replica: Replica, base: Uint8Array, end: Offset): Promise<Uint8Array> {
-    const producers = ProducerStates.decode(base);
-    for (let at = replica.baseOffset; at < end;) {
+  /** Replays up to a tail that may be growing, and calls `use` in the turn that reaches it. */
+  atTail(replica: Replica, base: Uint8Array, use: (state: ProducerStates) => void): Promise<void> {
+    return this.#fold(replica, base, () => replica.tail, use);
+  }
+
+  #encodedAt(replica: Replica, base: Uint8Array, end: Offset): Promise<Uint8Array> {
+    return this.#fold(
+      replica,
+      base,
+      () => end,
+      (producers) => producers.encode(),
+    );
+  }
+
+  async #fold<Result>(
+    replica: Replica,
+    base: Uint8Array,
+    getEnd: () => Offset,
+    use: (producers: ProducerStates) => Result,
+  ): Promise<Result> {
+    const point = await usablePoint(replica, getEnd());
+    const producers = ProducerStates.decode(point?.snapshot ?? base);
+    for (let at = point?.offset ?? replica.baseOffset; at < getEnd();) {
       const { bytes, nextOffset } = await replica.deviceReads.run(() =>
-        replica.read(at, end, FOLD_SLICE_BYTES),
+        replica.read(at, getEnd(), FOLD_SLICE_BYTES),
       );
       if (nextOffset === at) {
-        const message = `No batch of segment ${replica.segmentId} ends at offset ${end} here`;
+        const message = `No batch of segment ${replica.segmentId} ends at offset ${getEnd()} here`;
         throw new WalrusError('REPLICA_UNKNOWN', message);
       }
       producers.recordAll(bytes, at);
       at = nextOffset;
-      if (at < end) await this.#turn();
+      if (at < getEnd()) await this.#turn();
     }
-    return producers.encode();
+    return use(producers);
   }
 
   #turn(): Promise<void> {
     return new Promise((resolve) => this.#clock.setTimer(0, resolve));
   }
+}
+
+/** A point beyond the end would know batches that the seal has cut off (ADR 0111). */
+async function usablePoint(replica: Replica, end: Offset): Promise<ReplayPoint | null> {
+  const point = replica.replayPoint;
+  if (point === null || point.offset > end) return null;
+  const digest = await replica.deviceReads.run(() => replica.digestAt(point.offset));
+  return digest === point.digest ? point : null;
 }

@@ -23,6 +23,7 @@ import type { SegmentRecord } from '../state/types.ts';
 import type { ReadResult, Rebuild, Replica, ReplicaTail, StorageEngine } from '../storage/types.ts';
 import { ProducerFolds } from './producerFolds.ts';
 import { ProducerStates } from './producerStates.ts';
+import { ReplayBudget } from './replayBudget.ts';
 import { askAnother, asUnknown } from './replicaErrors.ts';
 import { readSound } from './soundCopy.ts';
 import { AppendReceiver } from './appendReceiver.ts';
@@ -49,6 +50,7 @@ export class ReplicaHost {
   readonly #options: ReplicaHostOptions;
   readonly #replicas: HostedReplicas;
   #budgetTimer: Timer | null = null;
+  #replayBudget: ReplayBudget | null = null;
   readonly #folds: ProducerFolds;
   #commitCount = 0;
   #onCommitted: CommittedListener = () => undefined;
@@ -85,8 +87,26 @@ export class ReplicaHost {
     });
   }
 
+  /** From now on, keeps what a restart would have to replay below this many bytes. */
+  limitReplay(bytesMax: number, openSegments: () => readonly SegmentRecord[]): void {
+    const { clock, storage } = this.#options;
+    this.#replayBudget = new ReplayBudget({
+      clock,
+      bytesMax,
+      takenBytes: () => storage.acceptedBytes,
+      openReplicas: () =>
+        openSegments().flatMap(({ segmentId }) => this.#replicas.find(segmentId) ?? []),
+      loadProducers: async (hosted) => {
+        const { replica } = hosted;
+        const base = await this.deviceReads.run(() => replica.producerSnapshot);
+        await this.#folds.atTail(replica, base, (producers) => (hosted.producers ??= producers));
+      },
+    });
+  }
+
   /** Stops background work. */
   stop(): void {
+    this.#replayBudget?.stop();
     this.#budgetTimer?.cancel();
     this.receiver.stop();
   }

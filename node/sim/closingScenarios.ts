@@ -1,6 +1,8 @@
 /** Scenarios that lose messages while a segment closes or its successor opens. */
+import { WalrusError } from '../../base/errors.ts';
 import { between, chance } from '../../base/system/random.ts';
 import { MESSAGE_KIND } from '../../protocol/peer/envelope.ts';
+import type { SegmentRecord } from '../state/types.ts';
 import { CRASH_ONLY } from './simDisk.ts';
 import { drawSegment, healBoth, metadataLeader, metadataOf, untilApplied } from './stage.ts';
 import type { Cast, Stage } from './stage.ts';
@@ -60,7 +62,10 @@ function answerAfterFreeze(stage: Stage, { leader, segment }: Cast): void {
   watch();
 }
 
-/** A new leader gets no producer snapshot of the previous segment, and must replay its batches. */
+/**
+ * A new leader's requests for the producer snapshot of the previous segment time out. Or no replica
+ * can read it, and the leader must replay the batches.
+ */
 export function lostSnapshots(stage: Stage): number | null {
   const { cluster } = stage;
   const metadata = metadataLeader(cluster);
@@ -79,6 +84,10 @@ export function lostSnapshots(stage: Stage): number | null {
   untilApplied(stage, metadata, () => {
     const cast = drawSegment(stage, isFit);
     if (cast === null) return false;
+    if (chance(stage.random, 0.7)) {
+      hideSnapshots(stage, cast.segment);
+      return true;
+    }
     // One brief outage for each replica's response: the leader keeps its session.
     for (const index of cast.segment.ensemble.keys()) {
       const atMs = index * SNAPSHOT_TIMEOUT_MS;
@@ -91,4 +100,19 @@ export function lostSnapshots(stage: Stage): number | null {
     return true;
   });
   return 8000;
+}
+
+/** For a while, no node can give the producers' state of the segment before this one. */
+function hideSnapshots({ cluster }: Stage, { topic, partition, baseOffset }: SegmentRecord): void {
+  const untilMs = cluster.scheduler.nowMs + SNAPSHOT_TIMEOUT_MS;
+  for (const { host } of cluster.machines.flatMap(({ parts }) => parts ?? [])) {
+    const producersAt = host.producersAt.bind(host);
+    host.producersAt = (segment, end, level) => {
+      const isPrevious =
+        segment.topic === topic && segment.partition === partition && end === baseOffset;
+      return isPrevious && cluster.scheduler.nowMs < untilMs
+        ? Promise.reject(new WalrusError('REPLICA_UNKNOWN', 'The snapshot cannot be read'))
+        : producersAt(segment, end, level);
+    };
+  }
 }

@@ -35,7 +35,7 @@ import { Scheduler } from './scheduler.ts';
 import { SimDisk } from './simDisk.ts';
 import { SimNetwork } from './simNetwork.ts';
 import { SimClock, SimProcess } from './simProcess.ts';
-import { SIM_STORAGE, type SimStorage } from './simStorage.ts';
+import { SIM_REPLAY_BYTES_MAX, SIM_STORAGE, type SimStorage } from './simStorage.ts';
 import { isRestart } from '../start/restart.ts';
 import { SIM_TIERING } from './simStore.ts';
 import type { SimStore } from './simStore.ts';
@@ -293,6 +293,7 @@ export class SimCluster {
       clusterConfig: { ...CALM, ...this.options.config },
       timing: machine.timing ?? this.options.timing ?? SIM_TIMING,
       ...(this.options.storage ?? SIM_STORAGE.usual),
+      replayBytesMax: SIM_REPLAY_BYTES_MAX,
       scrub: SIM_SCRUB,
       moves: { ...SIM_MOVES, ...this.options.moves },
       ...tieringOf(this.options, machine),

@@ -11,6 +11,8 @@ export interface SimStorage extends Pick<WalrusNodeOptions, 'journal' | 'directW
   readonly isCold?: boolean;
 }
 
+export const SIM_REPLAY_BYTES_MAX = 2 * KIB;
+
 const JOURNAL = { ...journalWithin(0), sizeBytes: 16 * KIB, holdMs: 1000 };
 
 /** A replica that nobody reads is written directly from its second block on. */

@@ -60,6 +60,8 @@ export interface WalrusNodeOptions {
   /** Whether streams that nobody reads may bypass the page cache. */
   readonly directWrites: boolean | StreamRules;
   readonly journal: JournalSettings;
+  /** Default: `REPLAY_BYTES_MAX`. */
+  readonly replayBytesMax?: number;
   /** Settings of the metadata's log that differ from the defaults. */
   readonly raft?: Partial<RaftDriverSettings>;
 }

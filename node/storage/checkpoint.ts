@@ -34,6 +34,7 @@ import {
 } from './checkpointHeader.ts';
 import type { CommitTask } from './commitPlan.ts';
 import { STORAGE_DIRECTORY } from './geometry.ts';
+import { readOptional } from './optionalFile.ts';
 import type { ReplicaSummary, SummaryState } from './replicaSummary.ts';
 import { SummaryTable } from './summaryTable.ts';
 import { SUPERBLOCK_PATH, type Superblock } from './superblock.ts';
@@ -91,7 +92,7 @@ export class Checkpoint {
     this.#table = new SummaryTable(this.#seed);
     this.#writesMin = superblock.writes;
     this.#writesMax = superblock.writes;
-    const found = readFile(options.disk);
+    const found = readOptional(options.disk, CHECKPOINT_PATH);
     const stamp = decodeStamp(found, this.#seed);
     if (stamp === null || superblock.writes > stamp.writesMax) this.#startOver();
     else if (superblock.writes < stamp.writesMin) this.#reject(SUPERBLOCK_PATH, 'is an older copy');
@@ -282,20 +283,4 @@ export class Checkpoint {
 
 function optionalWrite(bytes: Uint8Array, position: number): WriteOperation {
   return { ...writeOf(CHECKPOINT_PATH, bytes, position), mayLackSpace: true };
-}
-
-/** A file that is missing or cannot be read is empty. */
-function readFile(disk: Disk): Uint8Array {
-  let content: Uint8Array = NOTHING;
-  failureOf(() => {
-    if (!disk.exists(CHECKPOINT_PATH)) return;
-    const file = disk.open(CHECKPOINT_PATH);
-    try {
-      const bytes = new Uint8Array(file.sizeBytes());
-      content = bytes.subarray(0, file.read(bytes, 0));
-    } finally {
-      file.close();
-    }
-  });
-  return content;
 }

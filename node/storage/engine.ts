@@ -27,6 +27,7 @@ import { JournalFile } from './journalFile.ts';
 import { Prewriter } from './prewriter.ts';
 import { DeviceReads } from './deviceReads.ts';
 import { ReplicaRebuild } from './rebuild.ts';
+import { ReplayPoints } from './replayPoints.ts';
 import { StoredReplica } from './replica.ts';
 import { ReplicaLog } from './replicaLog.ts';
 import type { ReplicaRecord } from './replicaRecord.ts';
@@ -153,6 +154,7 @@ export class Engine implements StorageEngine {
       commit,
       journal,
       snapshotFiles: new SnapshotFiles({ disk, queue, commit, deviceReads, space, logger }),
+      replayPoints: new ReplayPoints(commit),
       peeker: new FramePeeker(arenas),
       deviceReads,
       blockIndexes: new Map(),
@@ -251,6 +253,10 @@ export class Engine implements StorageEngine {
     return this.#context.commit.problem;
   }
 
+  get acceptedBytes(): number {
+    return this.#context.commit.acceptedBytes;
+  }
+
   get pendingBytes(): number {
     return this.#context.commit.pendingBytes;
   }
@@ -342,7 +348,6 @@ export class Engine implements StorageEngine {
     this.#rebuilds.get(segmentId)?.abandon();
     this.#rebuilds.delete(segmentId);
     replica.markDeleted();
-    this.#context.checkpoint.forget(segmentId);
     commit.dismiss(replica.log);
     if (commit.health.state === 'READ_ONLY') return;
     catalog.append({ kind: 'DELETE', segmentId });

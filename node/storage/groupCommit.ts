@@ -77,6 +77,8 @@ export class GroupCommit {
   isHeld = false;
   /** When a group last had many members and bytes, or the journal took some of them. */
   sharedSyncMs = Number.NEGATIVE_INFINITY;
+  /** Since the start. */
+  acceptedBytes = 0;
   readonly syncTimes: SyncTimes;
   readonly #options: GroupCommitOptions;
   readonly #marks: DueMarks;
@@ -135,6 +137,7 @@ export class GroupCommit {
   /** A member has accepted `bytes` more. */
   enlist(member: CommitMember, bytes: number): void {
     this.#bytes += bytes;
+    this.acceptedBytes += bytes;
     if (!member.isEnlisted) {
       member.isEnlisted = true;
       this.#members.push(member);

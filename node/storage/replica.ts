@@ -18,7 +18,7 @@ import type { LogCursor, ReplicaLog } from './replicaLog.ts';
 import { readBatches } from './replicaReader.ts';
 import type { IndexEntry } from './segmentIndex.ts';
 import type { StorageContext } from './storageContext.ts';
-import type { AppendCredentials, ReadResult, Replica, ReplicaTail } from './types.ts';
+import type { AppendCredentials, ReadResult, ReplayPoint, Replica, ReplicaTail } from './types.ts';
 import { ColdLog } from './coldLog.ts';
 import type { ReplicaRecord } from './replicaRecord.ts';
 
@@ -285,6 +285,16 @@ export class StoredReplica implements Replica {
   dropProducers(): void {
     this.#head.producerSnapshot = NO_SNAPSHOT;
     this.#context.snapshotFiles.remove(this.segmentId);
+    this.#context.replayPoints.remove(this.segmentId);
+  }
+
+  get replayPoint(): ReplayPoint | null {
+    return this.#context.replayPoints.get(this.segmentId);
+  }
+
+  saveReplayPoint(point: ReplayPoint): void {
+    this.#checkExists();
+    this.#context.replayPoints.save(this.record, point);
   }
 
   digestAt(end: Offset): string | null {
@@ -416,6 +426,8 @@ export class StoredReplica implements Replica {
   markDeleted(): void {
     this.#isDeleted = true;
     this.log.discard();
+    this.#context.checkpoint.forget(this.segmentId);
+    this.#context.replayPoints.remove(this.segmentId);
     this.#context.warmIds.delete(this.segmentId);
   }
 

@@ -10,6 +10,7 @@ import type { FramePeeker } from './framePeeker.ts';
 import type { GroupCommit } from './groupCommit.ts';
 import type { Journal } from './journal.ts';
 import type { DeviceReads } from './deviceReads.ts';
+import type { ReplayPoints } from './replayPoints.ts';
 import type { BlockRef } from './replicaRecord.ts';
 import type { ReplicaSummary } from './replicaSummary.ts';
 import type { SegmentIndex } from './segmentIndex.ts';
@@ -32,6 +33,7 @@ export interface StorageContext {
   readonly commit: GroupCommit;
   readonly journal: Journal;
   readonly snapshotFiles: SnapshotFiles;
+  readonly replayPoints: ReplayPoints;
   readonly runs: RunPool;
   readonly tails: TailCache;
   readonly writer: StreamWriter;

@@ -50,6 +50,7 @@ export function* startStorage(parts: StartParts): Sliced<StoredReplica[]> {
   const unmarked: ReplicaLog[] = [];
   const replicas = yield* openReplicas(parts, (log) => unmarked.push(log));
   context.snapshotFiles.recover(state);
+  context.replayPoints.recover(options.disk, state);
   if (options.sharedDisk) catalog.keepSpare(options.disk);
   syncFindings(parts);
   beginBackgroundWork(parts);

@@ -60,6 +60,16 @@ export interface ReplicaTail {
   readonly digest: string;
 }
 
+/** The producers' state within a replica, from which the later records can be replayed. */
+export interface ReplayPoint {
+  readonly offset: Offset;
+  /** Of the replica at that offset. The point is valid only while it matches. */
+  readonly digest: string;
+  /** The replica's size then. */
+  readonly sizeBytes: number;
+  readonly snapshot: Uint8Array;
+}
+
 export interface CreateReplicaOptions {
   readonly segmentId: SegmentId;
   readonly token: string;
@@ -150,9 +160,12 @@ export interface Replica {
    */
   learnProducers(producerSnapshot: Uint8Array): void;
   /**
-   * Frees the producer snapshot. It may be back after a restart, until the catalog is rewritten.
+   * Frees the producer snapshot and the replay point. They may be back after a restart.
    */
   dropProducers(): void;
+  /** The one that was saved last. A crash may bring back an earlier one, or none. */
+  readonly replayPoint: ReplayPoint | null;
+  saveReplayPoint(point: ReplayPoint): void;
   /** The digest up to an offset at a batch boundary; null when the replica has no such boundary. */
   digestAt(end: Offset): string | null;
   /**
@@ -260,6 +273,8 @@ export interface StorageEngine {
    * The same for creations, fences and deletions only. Appends that wait for space do not delay it.
    */
   flushCatalog(done: (error: WalrusError | null) => void): void;
+  /** All bytes that this process has accepted. */
+  readonly acceptedBytes: number;
   /** Bytes accepted but not yet durable: the caller's measure for back-pressure. */
   readonly pendingBytes: number;
   usage(): StorageUsage;

@@ -4,10 +4,17 @@ import { offset } from '../../../base/units.ts';
 import type { Offset, SegmentId } from '../../../base/units.ts';
 import { concatBytes } from '../../../base/binary/bytes.ts';
 import { baseOffsetOf, nextOffsetOf } from '../../../protocol/recordBatch.ts';
-import type { AppendCredentials, ReadResult, Replica, ReplicaTail } from '../../storage/types.ts';
+import type {
+  AppendCredentials,
+  ReadResult,
+  ReplayPoint,
+  Replica,
+  ReplicaTail,
+} from '../../storage/types.ts';
 import type { Loading } from '../../storage/deviceReads.ts';
 
 export class FakeReplica implements Replica {
+  replayPoint: ReplayPoint | null = null;
   /** While it is set, reads have to wait for it. */
   loading: Loading | null = null;
   readonly deviceReads: Replica['deviceReads'] = {
@@ -68,6 +75,10 @@ export class FakeReplica implements Replica {
 
   learnProducers(): void {
     throw new WalrusError('CORRUPT_SEGMENT', 'it knows them');
+  }
+
+  saveReplayPoint(point: ReplayPoint): void {
+    this.replayPoint = point;
   }
 
   dropProducers(): void {

@@ -1,14 +1,18 @@
 import { expect, test } from '@jest/globals';
 import { BufferPool } from '../../../base/binary/bufferPool.ts';
-import { WalrusError } from '../../../base/errors.ts';
+import { WalrusError, type ErrorCode } from '../../../base/errors.ts';
 import { nodeId, offset } from '../../../base/units.ts';
 import { ProducerStates } from '../../replication/producerStates.ts';
 import type { ReplicaHost } from '../../replication/replicaHost.ts';
 import { TestCluster, close, createTopic, places, plan } from '../../state/testing/fixture.ts';
-import { ProducerLoader } from './producerLoader.ts';
+import { ProducerLoader, REQUEST_ROUNDS_MAX } from './producerLoader.ts';
 
 /** A node on which no copy of anything can be read. */
-function loaderFor(cluster: TestCluster, timeouts: unknown[] = []): ProducerLoader {
+function loaderFor(
+  cluster: TestCluster,
+  timeouts: unknown[] = [],
+  code: ErrorCode = 'CONNECTION_FAILED',
+): ProducerLoader {
   const host = {
     diskId: '',
     producersAt: () => Promise.reject(new WalrusError('REPLICA_UNKNOWN', 'no copy here')),
@@ -25,7 +29,7 @@ function loaderFor(cluster: TestCluster, timeouts: unknown[] = []): ProducerLoad
       handle: () => undefined,
       call: (_address, _api, _request, timeout) => {
         timeouts.push(timeout);
-        return Promise.reject(new WalrusError('CONNECTION_FAILED', 'nobody answers'));
+        return Promise.reject(new WalrusError(code, 'nobody answers'));
       },
     },
   });
@@ -54,4 +58,13 @@ test('in a starved cluster, load() waits longer for live replicas, but not for d
   const timeouts: unknown[] = [];
   await expect(loaderFor(cluster, timeouts).load(cluster.segment(2))).rejects.toThrow(WalrusError);
   expect(timeouts.slice(0, 3)).toEqual([1000, 5000, 5000]);
+});
+
+test('load() asks slow replicas again before it reads their segment, but not dead ones', async () => {
+  const cluster = new TestCluster(3).ok(createTopic('t', plan(1, 1, 2, 3)), close(1));
+  const timeouts: unknown[] = [];
+  const loading = loaderFor(cluster, timeouts, 'TIMED_OUT').load(cluster.segment(2));
+  await expect(loading).rejects.toThrow(WalrusError);
+  const asked = [1000, ...Array<number>(2 * REQUEST_ROUNDS_MAX).fill(5000)];
+  expect(timeouts.slice(0, asked.length)).toEqual(asked);
 });

@@ -3,7 +3,8 @@
  * base offset, from the partition's earlier segments. Without it, a retry would be stored twice.
  */
 import type { Clock } from '../../../base/system/clock.ts';
-import { WalrusError, isWalrusError } from '../../../base/errors.ts';
+import { WalrusError, isWalrusError, type ErrorCode } from '../../../base/errors.ts';
+import type { Offset } from '../../../base/units.ts';
 import { PRODUCER_SNAPSHOT } from '../../../protocol/peer/replicas.ts';
 import { ProducerResumptions } from '../../replication/producerResumptions.ts';
 import { ProducerStates } from '../../replication/producerStates.ts';
@@ -12,12 +13,14 @@ import { SegmentCopier } from '../../replication/segmentCopier.ts';
 import type { SegmentCopierOptions } from '../../replication/segmentCopier.ts';
 import { partitionRecord, successorOf } from '../../state/queries.ts';
 import { remoteOf } from '../../state/tiering/remoteLog.ts';
-import type { SegmentRecord } from '../../state/types.ts';
+import type { ReplicaPlace, SegmentRecord } from '../../state/types.ts';
 import type { NodeSession } from '../types.ts';
 import { keepsSnapshot } from './producerCleanup.ts';
 import { isBareHole, remainingMembers } from '../../state/loss.ts';
 
 const REQUEST_TIMEOUT_MS = 1000;
+/** How often a live replica that is slow to respond is asked, before its segment is read. */
+export const REQUEST_ROUNDS_MAX = 10;
 
 export interface ProducerLoaderOptions extends SegmentCopierOptions {
   readonly clock: Pick<Clock, 'monotonicMs'>;
@@ -126,7 +129,7 @@ export class ProducerLoader {
 
   /** Records every batch of a sealed segment, from any replica that can be read. */
   async #fold(segment: SegmentRecord, states: ProducerStates): Promise<void> {
-    const end = segment.endOffset ?? segment.baseOffset;
+    const end = endOf(segment);
     let at = segment.baseOffset;
     await this.#copier.fill(
       segment,
@@ -149,39 +152,57 @@ export class ProducerLoader {
     return id === undefined ? undefined : metadata.segments.get(id);
   }
 
+  /** Returns null if no replica knows the state, so that the whole segment has to be read. */
   async #request(segment: SegmentRecord): Promise<ProducerStates | null> {
-    const end = segment.endOffset ?? segment.baseOffset;
-    const { host, rpc, logger, session, starvation } = this.#options;
+    const { host, session } = this.#options;
     try {
-      return ProducerStates.decode(await host.producersAt(segment, end));
+      return ProducerStates.decode(await host.producersAt(segment, endOf(segment)));
     } catch (error) {
       if (!isWalrusError(error)) throw error;
     }
-    const request = { segmentId: segment.segmentId, endOffset: end };
-    for (const place of segment.ensemble) {
-      const address = this.#options.metadata.state.nodes.get(place.nodeId)?.peerAddress;
-      if (address === undefined || place.diskId === host.diskId) continue;
-      // A busy replica is worth the wait: without its state, the whole segment has to be read.
-      const graceMs = session.aliveNodeIds.has(place.nodeId) ? starvation.graceMs : 0;
-      try {
-        const { snapshot } = await rpc.call(
-          address,
-          PRODUCER_SNAPSHOT,
-          request,
-          REQUEST_TIMEOUT_MS + graceMs,
-        );
-        return ProducerStates.decode(snapshot);
-      } catch (error) {
-        if (!isWalrusError(error)) throw error;
-        logger.log('info', 'a replica cannot provide its producer state', {
-          segmentId: segment.segmentId,
-          nodeId: place.nodeId,
-          code: error.code,
-        });
+    let places = segment.ensemble.filter(({ diskId }) => diskId !== host.diskId);
+    for (let round = 0; round < REQUEST_ROUNDS_MAX && places.length > 0; round += 1) {
+      const busy: ReplicaPlace[] = [];
+      for (const place of places) {
+        const answer = await this.#ask(segment, place);
+        if (answer instanceof ProducerStates) return answer;
+        // It continues its replay, which costs far less than reading the segment from it.
+        if (answer === 'TIMED_OUT' && session.aliveNodeIds.has(place.nodeId)) busy.push(place);
       }
+      places = busy;
     }
     return null;
   }
+
+  async #ask(
+    segment: SegmentRecord,
+    { nodeId }: ReplicaPlace,
+  ): Promise<ProducerStates | ErrorCode> {
+    const { metadata, rpc, logger, session, starvation } = this.#options;
+    const address = metadata.state.nodes.get(nodeId)?.peerAddress;
+    if (address === undefined) return 'REPLICA_UNKNOWN';
+    const { segmentId } = segment;
+    const timeoutMs =
+      REQUEST_TIMEOUT_MS + (session.aliveNodeIds.has(nodeId) ? starvation.graceMs : 0);
+    try {
+      const request = { segmentId, endOffset: endOf(segment) };
+      const { snapshot } = await rpc.call(address, PRODUCER_SNAPSHOT, request, timeoutMs);
+      return ProducerStates.decode(snapshot);
+    } catch (error) {
+      if (!isWalrusError(error)) throw error;
+      const { code } = error;
+      logger.log('info', 'a replica cannot provide its producer state', {
+        segmentId,
+        nodeId,
+        code,
+      });
+      return code;
+    }
+  }
+}
+
+function endOf({ baseOffset, endOffset }: SegmentRecord): Offset {
+  return endOffset ?? baseOffset;
 }
 
 function unknownAt(segment: SegmentRecord): WalrusError {

@@ -286,6 +286,21 @@ export const WRITE_PATH_BUGS: readonly PlantedBug[] = [
     ],
   },
   {
+    name: 'ReplayPointIsTheEnd',
+    focus: 'powerFailureAtAcknowledgement',
+    rule: 'idempotence',
+    what: 'a new leader takes the state of a replay point, without the batches after it',
+    foundBy: ['ProducerKnown', 'ProducerOrder', 'Progress'],
+    seeds: 40,
+    changes: [
+      {
+        file: 'node/replication/producerFolds.ts',
+        find: 'let at = point?.offset ?? replica.baseOffset;',
+        replace: 'let at = point ? getEnd() : replica.baseOffset;',
+      },
+    ],
+  },
+  {
     name: 'RetryUnderNewId',
     rule: 'client',
     what: 'the client library retries under a new producer id',
