@@ -64,8 +64,7 @@ test('Create on the cluster allows creating topics, and nothing else on them', (
   expect(denialOf(READ)).toMatch(/not authorized/);
 });
 
-test('a range of hosts matches only at the start of an address', () => {
-  // The bits of this range are in the middle of 0.10.0.1.
+test('a range of hosts allows no other host, and no unknown one', () => {
   const { guard, ann } = open('on', { ...READ, host: '10.0.0.0/8' });
   const hosts = ['10.0.0.1', '0.10.0.1', '4.0.0.1', 'unknown'];
   const permitted = hosts.map((host) => guard.permitsFrom(ann, host, READ));

@@ -185,6 +185,19 @@ describe("a team's users", () => {
     expect([...revoked.keys()]).toEqual(['shop-a']);
   });
 
+  test('keep their password at deletion only if they were adopted with it', () => {
+    const cluster = clusterWith([{ ...SHOP, adoptExisting: true }]);
+    const known = { ...NONE, names: new Set(['shop-a']) };
+    const keeps = (owners: TeamFacts['owners']) =>
+      admitUsers({ ...FACTS, cluster, known, owners }, [declared('shop/shop-a')]).owners.get(
+        'shop-a',
+      )?.keepsPassword;
+    expect([keeps(new Map()), keeps(new Map([['shop-a', owner('shop/shop-a')]]))]).toEqual([
+      true,
+      false,
+    ]);
+  });
+
   test('get no ACL without a grant, and no quota beyond it', () => {
     const rules = [{ resource: 'Topic', name: 'shop-a', operations: ['Read'], effect: 'Allow' }];
     const limits = { connections: 5, requestsPerSecond: 1 };
