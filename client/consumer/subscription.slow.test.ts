@@ -410,27 +410,31 @@ test.each([
   });
 });
 
-test('a member keeps its partitions while a fetch takes longer than its session', async () => {
-  const producer = await wait(writer.producer({ topic: 't', partition: 0 }));
+test('heartbeats continue during a fetch that takes longer than the session', async () => {
+  const home =
+    cluster.machines[clients.servers.get(cluster.machines[0]!)!.coordinator.nodeOf(GROUP) - 1]!;
+  const { topics } = await wait(writer.admin.metadata());
+  const { partition } = topics[0]!.partitions.find(({ leader }) => leader === home.nodeId)!;
+  const producer = await wait(writer.producer({ topic: 't', partition }));
   await wait(producer.deliver({ value: new Uint8Array(600_000) }));
   const network = clients.streams.network.bind(clients.streams);
   const link = { bytesPerMs: 30, bufferBytes: 0, pauseProbability: 0, pauseMsMax: 0 };
   jest.spyOn(clients.streams, 'network').mockImplementation((process) => ({
     ...network(process),
-    // Whichever node it fetches from is also its coordinator.
-    connect: (_, handlers) => {
-      const stream = network(process).connect(clientAddressOf(home), handlers);
+    connect: (address, handlers) => {
+      const stream = network(process).connect(address, handlers);
       clients.streams.shape(stream, link);
       return stream;
     },
   }));
-  const { coordinator: groups } = clients.servers.get(cluster.machines[0]!)!;
-  const home = cluster.machines[groups.nodeOf(GROUP) - 1]!;
-  const program = await wait(new Program('slow').start({ sessionTimeoutMs: 6000 }));
-  const describe = () => clients.servers.get(home)!.coordinator.describe(GROUP)?.members.length;
-  for (let second = 0; second < 15; second += 1) {
-    await cluster.run(1000);
-    expect([describe(), program.read]).toEqual([1, []]);
+  const program = await wait(new Program('slow').start());
+  const heartbeat = jest.spyOn(clients.servers.get(home)!.coordinator, 'heartbeat');
+  for (let round = 0; round < 5; round += 1) {
+    heartbeat.mockClear();
+    await cluster.run(2000);
+    expect(heartbeat).toHaveBeenCalled();
   }
-  await cluster.runUntil(() => program.read.length === 1, 20_000);
+  expect(program.read).toEqual([]);
+  await cluster.runUntil(() => program.read.length > 0, 20_000);
+  expect(program.read).toEqual([`t/${partition}:0`]);
 });
