@@ -5,7 +5,7 @@ import { WalrusError, isWalrusError } from '../../base/errors.ts';
 import { nodeId, offset } from '../../base/units.ts';
 import { APIS } from '../../protocol/client/apis.ts';
 import { installZlib } from '../../protocol/compression/decompress.ts';
-import { FIND_TIME } from '../../protocol/peer/replicas.ts';
+import { FIND_TIME, READ_SEGMENT } from '../../protocol/peer/replicas.ts';
 import { ProducerPipeline } from '../../protocol/producerPipeline.ts';
 import { stampProducer } from '../../protocol/producerStamp.ts';
 import type { ListOffsetsRequest } from '../../protocol/client/listOffsets.ts';
@@ -247,6 +247,33 @@ describe('binary clients of a cluster', () => {
         expect(await at.wait(client.call(APIS.ListOffsets, request))).toEqual({ offset: value });
       }
     }
+  });
+
+  test('ListOffsets does not scan a segment whose replicas are slow to search it', async () => {
+    const at = await world({ nodeCount: 4, entries: 10 });
+    const clients = at.machines.map((machine) => at.client(machine));
+    await at.wait(clients[0]!.call(APIS.CreateTopic, { name: 't', ...TOPIC }));
+    for (let i = 0; i < 20; i += 5)
+      await produceAll(at, clients[0]!, [i, i + 1, i + 2, i + 3, i + 4]);
+    const requested: number[] = [];
+    for (const { parts } of at.machines) {
+      const rpc = parts!.rpc;
+      const call = rpc.call.bind(rpc);
+      jest.spyOn(rpc, 'call').mockImplementation((address, api, request, timeoutMs) => {
+        requested.push(api.apiKey);
+        const isSlow = api.apiKey === FIND_TIME.apiKey && countOf(FIND_TIME) <= 3;
+        if (!isSlow) return call(address, api, request, timeoutMs);
+        return Promise.reject(new WalrusError('TIMED_OUT', 'Scripted'));
+      });
+    }
+    const countOf = ({ apiKey }: { apiKey: number }): number =>
+      requested.filter((key) => key === apiKey).length;
+    const request = { topic: 't', partition: 0, at: { type: 'time', timestampMs: 1003 } } as const;
+    for (const client of clients) {
+      const lookUp = () => client.call(APIS.ListOffsets, request);
+      expect(await at.wait(lookUp().catch(lookUp))).toEqual({ offset: 3 });
+    }
+    expect([countOf(FIND_TIME) > 3, countOf(READ_SEGMENT)]).toEqual([true, 0]);
   });
 
   test('DeleteRecords advances the log start, also into the open segment, and is idempotent', async () => {

@@ -50,7 +50,12 @@ function blockAt(record: ReplicaRecord, sequence: number): BlockRef {
   return assertDefined(record.blocks[sequence], 'A replica has the blocks up to its last');
 }
 
-function decodeBlockStart(bytes: Uint8Array, record: ReplicaRecord, sequence: number): BlockStart {
+/** Decodes the first `BLOCK_DATA_START` bytes of one of a replica's blocks. */
+export function decodeBlockStart(
+  bytes: Uint8Array,
+  record: ReplicaRecord,
+  sequence: number,
+): BlockStart {
   const block = blockAt(record, sequence);
   const header = decodeBlockHeader(bytes);
   const isRight = header !== null && isHeaderOfBlock(header, record, block, sequence);

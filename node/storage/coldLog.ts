@@ -1,6 +1,6 @@
 /**
  * The log of a replica that nobody uses, packed into numbers outside the heap. Unpacking reads
- * nothing from the disk, so it cannot fail.
+ * nothing from the disk, so it cannot fail. Its indexes are dropped, and lookups find them again.
  */
 import { EarlierBlocks } from './earlierBlocks.ts';
 import { ReplicaLog } from './replicaLog.ts';
@@ -28,15 +28,12 @@ export class ColdLog {
     const numbers = [log.tail, log.sizeBytes, baseOffset, segmentId];
     for (const at of TOKEN_STARTS) numbers.push(parseInt(token.slice(at, at + TOKEN_DIGITS), 16));
     numbers.push(fenceEpoch, blocks.length);
-    log.restIndex();
     for (const block of blocks) {
       numbers.push(block.address, block.blockClass, block.boot, block.count, block.end);
       context.blockIndexes.delete(block);
       context.writer.leave(block);
     }
     numbers.push(log.digest.high, log.digest.low, log.maxTimestamp, log.syncedPlace);
-    numbers.push(Number(log.earlier !== null));
-    log.earlier?.pack(numbers);
     this.producerSnapshot = producerSnapshot;
     this.#context = context;
     this.#slot = context.coldNumbers.add(numbers);
@@ -74,7 +71,8 @@ export class ColdLog {
     log.digest.low = next();
     log.maxTimestamp = next();
     log.syncedPlace = next();
-    if (next() === 1) log.earlier = EarlierBlocks.unpack(this.#context, log.record, next);
+    const all = { sequence: log.record.blocks.length, sizeBefore: log.sizeBytes };
+    log.earlier = EarlierBlocks.skipping(this.#context, log.record, all);
     this.#context.coldNumbers.remove(this.#slot);
     return log;
   }

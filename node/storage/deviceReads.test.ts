@@ -42,7 +42,7 @@ function coldLog() {
       if (position <= sector.position && sector.position < position + into.length)
         throw new WalrusError('DISK_FAILED', 'Cannot read');
       touch('aside', position, into.length);
-      return into.length;
+      return read(into, position);
     };
     return file;
   };
@@ -156,7 +156,7 @@ test('a closed engine loads nothing more, and resumes no reader', async () => {
   const onRead = jest.fn();
   void read(100).then(onRead, onRead);
   const closed = engine.close();
-  const loads = jest.spyOn(ArenaSet.prototype, 'readAside');
+  const loads = jest.spyOn(engine.parts.arenas, 'readAside');
   world.clock.run();
   await closed;
   await new Promise((resolve) => setImmediate(resolve));

@@ -11,12 +11,13 @@ import type { Disk } from '../../base/system/disk.ts';
 import type { ArenaSet } from './arenaSet.ts';
 import { PageLoader } from './pageLoader.ts';
 import type { ByteRange } from './pageLoader.ts';
+import type { Seek } from './seek.ts';
 
 /** While a commit takes this long, a page that was evicted early could block for as long. */
 const SUSPECT_COMMIT_MS = 200;
 /**
- * A read needs up to six loads: block headers, an index, records, a large batch. Beyond this, the
- * disk is so slow that the first ones expire before the last, and the read goes ahead.
+ * A read needs up to six loads: a seek, the ends of blocks, records, a large batch. Beyond this,
+ * the disk is so slow that the first ones expire before the last, and the read goes ahead.
  */
 const LOAD_COUNT_MAX = 16;
 
@@ -117,6 +118,13 @@ export class DeviceReads {
     if (loader.has(ranges)) return;
     const isSkipped = this.#isOptional && loader.isFull;
     this.interrupt(() => loader.load(isSkipped ? [] : ranges, this.#isWalkUrgent));
+  }
+
+  /** Interrupts a guarded walk, and finishes a seek in the thread pool. */
+  seekAside(range: ByteRange, seek: Seek<unknown>): never {
+    const loader = this.#loader;
+    const isSkipped = this.#isOptional && loader.isFull;
+    this.interrupt(() => (isSkipped ? loader.load([]) : loader.seek(range, seek)));
   }
 
   /** Ends the present attempt. It starts over after `load`, unless the disk is closed by then. */

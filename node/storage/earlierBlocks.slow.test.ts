@@ -6,11 +6,12 @@ import { NO_FAULTS } from '../sim/simDisk.ts';
 import { openArenas } from './testing/arenas.ts';
 import { BLOCK_DATA_START, type BlockHeader } from './blockHeader.ts';
 import { readBlockStart } from './blockCheck.ts';
+import type { BlockIndex } from './blockIndex.ts';
 import { EarlierBlocks } from './earlierBlocks.ts';
 import { frameBytes } from './frame.ts';
 import { BLOCK_SPAN } from './geometry.ts';
 import type { BlockRef } from './replicaRecord.ts';
-import { SegmentIndex } from './segmentIndex.ts';
+import { EntryTest, SegmentIndex } from './segmentIndex.ts';
 import { makeBatch } from './testing/batches.ts';
 import { LEADER, StorageWorld } from './testing/storageWorld.ts';
 
@@ -126,13 +127,12 @@ test('a large log keeps the start of each block, and a bounded number of indexes
   const blocks = Array.from({ length: BLOCKS_COUNT }, (_, i) => {
     return { address: i * BLOCK_SPAN, blockClass: 3, boot: 1, count: i, end: BLOCK_SPAN };
   });
-  const blockIndexes = new Map<BlockRef, SegmentIndex>();
+  const blockIndexes = new Map<BlockRef, BlockIndex>();
   const arenas = openArenas(new StorageWorld().disk);
   const record = { ...filled(1).log(1).record, blocks };
   const earlier = new EarlierBlocks(
     {
       arenas,
-      peeker: { reset: () => undefined, peek: () => false } as never,
       deviceReads: { isGuarded: false } as never,
       blockIndexes,
     },
@@ -150,10 +150,13 @@ test('a large log keeps the start of each block, and a bounded number of indexes
   earlier.take(index);
   expect(blockIndexes.size).toBe(8192);
   const last = BLOCKS_COUNT * ENTRIES_PER_BLOCK - 1;
-  expect(earlier.floorByOffset(last)).toMatchObject({ offset: last, place: placeAt(last) });
-  expect(earlier.floorByTime(last)).toMatchObject({ offset: last - 1 });
+  expect(earlier.floor(EntryTest.atOrBelow(last))).toMatchObject({
+    offset: last,
+    place: placeAt(last),
+  });
+  expect(earlier.floor(EntryTest.olderThan(last))).toMatchObject({ offset: last - 1 });
   // Nothing can be read here, so the search would begin where the block does.
-  expect(earlier.floorByOffset(7)).toMatchObject({ offset: 4, place: placeAt(4) });
+  expect(earlier.floor(EntryTest.atOrBelow(7))).toMatchObject({ offset: 4, place: placeAt(4) });
   expect(blockIndexes.size).toBe(8192);
 });
 

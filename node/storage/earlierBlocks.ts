@@ -1,19 +1,18 @@
 /**
  * Finds places in the part of a log that is no longer in its own index: the blocks that a start has
- * skipped because everything in them is proven durable (docs/adr/0161), and everything up to the
- * last mark. Only where each block starts is kept permanently. The places within a block are in an
- * index that may be dropped and is made again from the frames. Damage is found when the frames are
- * read. An index says nothing about it (D2).
+ * skipped (skippedBlocks.ts), and everything up to the last mark. Only where each block starts is
+ * kept permanently. The places within a block are in an index that may be dropped (blockIndex.ts).
+ * Damage is found when the frames are read. An index says nothing about it (D2).
  */
 import { assertDefined } from '../../base/assert.ts';
 import { KIB } from '../../base/units.ts';
-import { readBlockStart } from './blockCheck.ts';
-import { BLOCK_DATA_START, type BlockHeader } from './blockHeader.ts';
-import { unreadable } from './damage.ts';
-import { frameBytes } from './frame.ts';
+import { BLOCK_DATA_START } from './blockHeader.ts';
+import { BlockIndex } from './blockIndex.ts';
 import { BLOCK_SPAN, blockBytes, placeOf } from './geometry.ts';
 import type { BlockRef, ReplicaRecord } from './replicaRecord.ts';
-import { SegmentIndex, type IndexEntry } from './segmentIndex.ts';
+import { runSeek, type Seek } from './seek.ts';
+import { SegmentIndex, type EntryTest, type IndexEntry } from './segmentIndex.ts';
+import { SkippedBlocks, type Skipped } from './skippedBlocks.ts';
 import type { StorageContext } from './storageContext.ts';
 
 /**
@@ -24,152 +23,91 @@ const INDEXED_BLOCKS_MAX = 8192;
 /** A block of this size has no index: a search in it begins at its start. */
 const UNINDEXED_BYTES_MAX = 128 * KIB;
 
-type Context = Pick<StorageContext, 'arenas' | 'peeker' | 'blockIndexes' | 'deviceReads'>;
-
-type NextHeader = Pick<BlockHeader, 'sequence' | 'sizeBefore'>;
+type Context = Pick<StorageContext, 'arenas' | 'blockIndexes' | 'deviceReads'>;
 
 export class EarlierBlocks {
   readonly #context: Context;
   readonly #record: ReplicaRecord;
-  /** How many blocks the start has skipped, and their size then; null if there are none. */
-  readonly #next: NextHeader | null;
-  /** The start of each skipped block with a valid header; null until somebody looks there. */
-  #skipped: SegmentIndex | null = null;
+  readonly #skipped: SkippedBlocks | null;
   /** The start of each later block. */
   readonly #starts = new SegmentIndex();
   #lastSequence: number;
 
-  constructor(context: Context, record: ReplicaRecord, next: NextHeader | null) {
+  constructor(context: Context, record: ReplicaRecord, skipped: Skipped | null) {
     this.#context = context;
     this.#record = record;
-    this.#next = next;
-    this.#lastSequence = (next?.sequence ?? 0) - 1;
+    this.#skipped = skipped && new SkippedBlocks(record, skipped);
+    this.#lastSequence = (skipped?.sequence ?? 0) - 1;
   }
 
-  /** Appends what `unpack` reads. */
-  pack(numbers: number[]): void {
-    numbers.push(this.#next?.sequence ?? -1, this.#next?.sizeBefore ?? 0, this.#lastSequence);
-    this.#starts.pack(numbers);
-  }
-
-  static unpack(context: Context, record: ReplicaRecord, next: () => number): EarlierBlocks {
-    const header = { sequence: next(), sizeBefore: next() };
-    const earlier = new EarlierBlocks(context, record, header.sequence < 0 ? null : header);
-    earlier.#lastSequence = next();
-    earlier.#starts.unpack(next);
-    return earlier;
+  /** For a log of so many blocks and bytes, about which nothing else is known. */
+  static skipping(context: Context, record: ReplicaRecord, all: Skipped): EarlierBlocks | null {
+    const [first] = record.blocks;
+    const isSmall = !first || (all.sequence === 1 && !isIndexed(first));
+    return isSmall ? null : new EarlierBlocks(context, record, all);
   }
 
   /** Takes over all entries of the log's index. */
   take(index: SegmentIndex): void {
-    const { blockIndexes } = this.#context;
     for (const entry of index.takeAll()) {
       const block = this.#blockAt(entry);
       const sequence = sequenceOf(entry);
       if (sequence > this.#lastSequence) {
         this.#lastSequence = sequence;
         this.#starts.add(entry);
-        if (isIndexed(block)) this.#keep(block, new SegmentIndex());
+        if (isIndexed(block)) this.#keep(block, new BlockIndex(block, null));
       }
-      const known = blockIndexes.get(block);
-      if (known?.wants(entry.place) === true) known.add(entry);
+      this.#context.blockIndexes.get(block)?.add(entry);
     }
   }
 
-  floorByOffset(offset: number): IndexEntry | undefined {
-    return this.#floor((index) => index.floorByOffset(offset));
+  /** The last known batch boundary that passes a test. */
+  floor(test: EntryTest): IndexEntry | undefined {
+    return runSeek(this.#context, this.#floor(test));
   }
 
-  floorByTime(timestampMs: number): IndexEntry | undefined {
-    return this.#floor((index) => index.floorByTime(timestampMs));
+  /** Makes sure that blocks from one on know their ends, until they have so many bytes. */
+  findEnds(first: number, sizeBytes: number): void {
+    if (this.#skipped) runSeek(this.#context, this.#findEnds(this.#skipped, first, sizeBytes));
   }
 
-  #floor(lookup: (index: SegmentIndex) => IndexEntry | undefined): IndexEntry | undefined {
-    const start = lookup(this.#starts) ?? this.#before(lookup);
+  /** The size of all blocks before a skipped one; null if its header is wrong, or it is later. */
+  sizeBefore(sequence: number): number | null {
+    if (!this.#skipped || sequence >= this.#skipped.extent.sequence) return null;
+    return runSeek(this.#context, this.#skipped.header(sequence))?.sizeBefore ?? null;
+  }
+
+  *#floor(test: EntryTest): Seek<IndexEntry | undefined> {
+    const start =
+      this.#starts.floor(test) ??
+      (this.#skipped ? yield* this.#skipped.floor(test) : firstEntry(this.#record));
     if (!start) return undefined;
     const block = this.#blockAt(start);
-    return isIndexed(block) ? (lookup(this.#indexOf(block, start)) ?? start) : start;
+    if (!isIndexed(block)) return start;
+    const index = this.#context.blockIndexes.get(block) ?? new BlockIndex(block, start);
+    this.#keep(block, index);
+    return (yield* index.floor(test)) ?? start;
   }
 
-  #before(lookup: (index: SegmentIndex) => IndexEntry | undefined): IndexEntry | undefined {
-    return this.#next ? lookup(this.#skippedStarts(this.#next)) : firstEntry(this.#record);
+  *#findEnds(skipped: SkippedBlocks, first: number, sizeBytes: number): Seek<void> {
+    const { blocks } = this.#record;
+    for (let at = first, left = sizeBytes; left > 0 && at < skipped.extent.sequence; at += 1) {
+      yield* skipped.findEnd(at);
+      left -= blocks[at]?.end ?? left;
+    }
   }
 
   #blockAt(entry: IndexEntry): BlockRef {
     return assertDefined(this.#record.blocks[sequenceOf(entry)], 'An entry is of a block');
   }
 
-  /** Reads where the skipped blocks begin and end. */
-  #skippedStarts(behind: NextHeader): SegmentIndex {
-    if (this.#skipped) return this.#skipped;
-    const { deviceReads } = this.#context;
-    const blocks = this.#record.blocks.slice(0, behind.sequence);
-    const ranges = blocks.map(({ address }) => ({ address, end: address + BLOCK_DATA_START }));
-    if (deviceReads.isGuarded) deviceReads.require(ranges);
-    const headers = blocks.map((_, i) => this.#header(i));
-    this.#skipped = new SegmentIndex();
-    for (const [i, header] of headers.entries()) {
-      const block = assertDefined(this.#record.blocks[i], 'There is a header for each block');
-      const next = i + 1 < headers.length ? headers[i + 1] : behind;
-      // Nothing is found between the last frame and a wrong header: that is where the damage is.
-      // A block that a summary ends in knows its end, and may have grown since.
-      block.end ||=
-        header && next ? next.sizeBefore - header.sizeBefore : blockBytes(block.blockClass);
-      if (header) this.#skipped.add(entryOf(header));
-    }
-    return this.#skipped;
-  }
-
-  #header(sequence: number): BlockHeader | null {
-    try {
-      return readBlockStart(this.#context, this.#record, sequence).header;
-    } catch (error) {
-      unreadable(error);
-      return null;
-    }
-  }
-
-  #indexOf(block: BlockRef, start: IndexEntry): SegmentIndex {
-    const index = this.#context.blockIndexes.get(block) ?? this.#readIndex(block, start);
-    this.#keep(block, index);
-    return index;
-  }
-
   /** Drops the index that was used least recently if there are too many. */
-  #keep(block: BlockRef, index: SegmentIndex): void {
+  #keep(block: BlockRef, index: BlockIndex): void {
     const { blockIndexes } = this.#context;
     blockIndexes.delete(block);
     blockIndexes.set(block, index);
     const [oldest] = blockIndexes.keys();
     if (blockIndexes.size > INDEXED_BLOCKS_MAX && oldest) blockIndexes.delete(oldest);
-  }
-
-  /** Stops at the first damage, if there is any. */
-  #readIndex(block: BlockRef, start: IndexEntry): SegmentIndex {
-    const { peeker, deviceReads } = this.#context;
-    if (deviceReads.isGuarded)
-      deviceReads.require([{ address: block.address, end: block.address + block.end }]);
-    const index = new SegmentIndex();
-    const next = { ...start };
-    let position = start.place % BLOCK_SPAN;
-    peeker.reset();
-    try {
-      while (position < block.end) {
-        if (!peeker.peek(block, position)) break;
-        const { frame } = peeker;
-        if (frame.baseOffset !== next.offset) break;
-        next.place = placeOf(sequenceOf(start), position);
-        if (index.wants(next.place)) index.add(next);
-        next.offset += frame.span;
-        next.digestHigh = frame.digestHigh;
-        next.digestLow = frame.digestLow;
-        next.maxTimestampBefore = Math.max(next.maxTimestampBefore, frame.maxTimestamp);
-        position += frameBytes(frame.batchLength);
-      }
-    } catch (error) {
-      unreadable(error);
-    }
-    return index;
   }
 }
 
@@ -188,14 +126,4 @@ export function isIndexed(block: BlockRef): boolean {
 
 function sequenceOf(entry: IndexEntry): number {
   return Math.floor(entry.place / BLOCK_SPAN);
-}
-
-function entryOf(header: BlockHeader): IndexEntry {
-  return {
-    offset: header.startOffset,
-    place: placeOf(header.sequence, BLOCK_DATA_START),
-    digestHigh: header.digestHigh,
-    digestLow: header.digestLow,
-    maxTimestampBefore: header.maxTimestampBefore,
-  };
 }

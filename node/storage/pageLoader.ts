@@ -4,6 +4,7 @@ import { PAGE_BYTES } from '../../base/system/disk.ts';
 import { KIB, MIB } from '../../base/units.ts';
 import type { ArenaSet } from './arenaSet.ts';
 import { ARENA_BYTES } from './geometry.ts';
+import type { Seek } from './seek.ts';
 
 /** Loads are rounded to this. */
 const UNIT_BYTES = 64 * KIB;
@@ -13,6 +14,7 @@ const UNITS_PER_LOAD = 32;
 const THREAD_COUNT = 2;
 /** Beyond this, only one read of each request is queued. */
 export const QUEUED_BYTES_MAX = 16 * MIB;
+const SEEKS_MAX = 64;
 /** A unit counts as cached for one or two generations of `cacheTimeMs`. */
 const GENERATION_MS = 10_000;
 /** Two generations fit into the page cache of a node with 1 GiB. */
@@ -31,6 +33,11 @@ interface Load extends PromiseWithResolvers<undefined> {
   endUnit: number;
 }
 
+interface SeekRead {
+  readonly range: ByteRange;
+  readonly resolve: (bytes: Uint8Array | null) => void;
+}
+
 export class PageLoader {
   readonly #arenas: ArenaSet;
   readonly #clock: Clock;
@@ -38,6 +45,10 @@ export class PageLoader {
   /** These alternate with the others, so that neither kind starves. */
   readonly #urgentQueue: Load[] = [];
   #isUrgentNext = true;
+  /** Every second read is one of these. */
+  readonly #seekReads: SeekRead[] = [];
+  #isSeekNext = false;
+  #seekCount = 0;
   /** The units that are queued or being read. */
   readonly #pending = new Map<number, Load>();
   /** Pending units that may have left the page cache again. */
@@ -71,7 +82,7 @@ export class PageLoader {
   }
 
   get isFull(): boolean {
-    return this.#pending.size * UNIT_BYTES >= QUEUED_BYTES_MAX;
+    return this.#pending.size * UNIT_BYTES >= QUEUED_BYTES_MAX || this.#seekCount >= SEEKS_MAX;
   }
 
   /** Whether all of these were loaded recently. */
@@ -89,6 +100,39 @@ export class PageLoader {
     );
     this.#startLoads();
     return Promise.all(new Set(loads));
+  }
+
+  /**
+   * Finishes a seek that needs this range next. Each of its reads waits for a thread, so a long
+   * seek delays no load. After `stop`, it never resolves.
+   */
+  async seek(first: ByteRange, seek: Seek<unknown>): Promise<void> {
+    this.#seekCount += 1;
+    for (let range = first; ;) {
+      const bytes = await this.#read(range);
+      const step = seek.next(bytes);
+      if (step.done === true) break;
+      range = step.value;
+    }
+    this.#seekCount -= 1;
+  }
+
+  #read(range: ByteRange): Promise<Uint8Array | null> {
+    return new Promise((resolve) => {
+      this.#seekReads.push({ range, resolve });
+      this.#startLoads();
+    });
+  }
+
+  async #runSeekRead({ range: { address, end }, resolve }: SeekRead): Promise<void> {
+    const bytes = new Uint8Array(end - address);
+    this.#runningCount += 1;
+    const error = await this.#arenas.readAside(bytes, address);
+    if (this.#isStopped) return;
+    this.#runningCount -= 1;
+    this.#arenas.held.patch(bytes, address);
+    resolve(error === null ? bytes : null);
+    this.#startLoads();
   }
 
   forget(range: ByteRange): void {
@@ -129,6 +173,13 @@ export class PageLoader {
 
   #startLoads(): void {
     while (!this.#isStopped && this.#runningCount < THREAD_COUNT) {
+      this.#isSeekNext = !this.#isSeekNext;
+      const isSeekTurn = this.#isSeekNext || this.#queue.length + this.#urgentQueue.length === 0;
+      const read = isSeekTurn ? this.#seekReads.shift() : undefined;
+      if (read) {
+        void this.#runSeekRead(read);
+        continue;
+      }
       const preferred = this.#isUrgentNext ? this.#urgentQueue : this.#queue;
       const load = preferred.shift() ?? this.#urgentQueue.shift() ?? this.#queue.shift();
       if (load === undefined) return;

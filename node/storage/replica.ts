@@ -42,6 +42,8 @@ export class StoredReplica implements Replica {
   #isDeleted = false;
   /** The batch that was looked up last. */
   #lastFound: Boundary | null = null;
+  /** Where the last read ended, and a replay continues. */
+  #lastEnd: Boundary | null = null;
 
   constructor(context: StorageContext, log: ReplicaLog) {
     this.#context = context;
@@ -86,6 +88,7 @@ export class StoredReplica implements Replica {
     if (log instanceof ColdLog || !log.isAtRest || this.damage) return;
     this.#log = new ColdLog(this.#context, log);
     this.#lastFound = null;
+    this.#lastEnd = null;
     this.#context.warmIds.delete(this.segmentId);
   }
 
@@ -362,12 +365,16 @@ export class StoredReplica implements Replica {
     const storedBytes = Math.ceil(
       Math.max(1, maxBytes / frame.batchLength) * frameBytes(frame.batchLength),
     );
+    // Also for what is read ahead, which may not be interrupted.
+    log.findEnds(cursor, isGuarded && maxBytes > 1 ? WALK_BYTES + 2 * storedBytes : storedBytes);
     if (isGuarded) deviceReads.require(log.rangesFrom(cursor, storedBytes));
     const options = { cursor, baseOffset: frame.baseOffset, limit, maxBytes, buffers };
     const result = readBatches(this.#context, log, frame, options);
     if (result.damage) this.#noteDamage(result.damage);
     const { bytes, nextOffset } = result;
     if (bytes.length > 0) {
+      const { blockIndex, position } = result.cursor;
+      this.#lastEnd = { offset: nextOffset, place: placeOf(blockIndex, position) };
       if (isGuarded && maxBytes > 1)
         deviceReads.readAhead(log.rangesFrom(result.cursor, WALK_BYTES + storedBytes));
       return { bytes, nextOffset: offset(nextOffset) };
@@ -416,6 +423,7 @@ export class StoredReplica implements Replica {
     const old = this.log;
     log.onDurable = old.onDurable;
     this.#lastFound = null;
+    this.#lastEnd = null;
     this.#log = log;
     this.damage = null;
     this.isSealed = false;
@@ -449,7 +457,7 @@ export class StoredReplica implements Replica {
    * message, look up one small batch after the other: the index is too sparse for them.
    */
   #find(at: number, wantedBytes = 0): { frame: Frame; cursor: LogCursor } {
-    const entry = this.log.floorByOffset(at);
+    const entry = this.#lastEnd?.offset === at ? this.#lastEnd : this.log.floorByOffset(at);
     if (!entry) throw this.#lost(at);
     const last = this.#lastFound;
     const start = last && last.offset <= at && last.offset > entry.offset ? last : entry;
@@ -465,9 +473,9 @@ export class StoredReplica implements Replica {
     const { log } = this;
     log.prepareWalk(from, at);
     if (!this.#context.deviceReads.isGuarded) return;
-    this.#context.deviceReads.require(
-      log.rangesFrom(log.cursorAt(place), WALK_BYTES + wantedBytes),
-    );
+    const cursor = log.cursorAt(place);
+    log.findEnds(cursor, wantedBytes);
+    this.#context.deviceReads.require(log.rangesFrom(cursor, WALK_BYTES + wantedBytes));
   }
 
   /**

@@ -34,7 +34,7 @@ import type { ByteRange } from './pageLoader.ts';
 import { RecentWrites } from './recentWrites.ts';
 import { addBlock, type BlockRef, type ReplicaRecord } from './replicaRecord.ts';
 import type { ReplicaSummary } from './replicaSummary.ts';
-import { SegmentIndex, type IndexEntry } from './segmentIndex.ts';
+import { EntryTest, SegmentIndex, type IndexEntry } from './segmentIndex.ts';
 import type { StorageContext } from './storageContext.ts';
 import { Staging } from './staging.ts';
 import { KEPT_RUNS_MAX, readRuns, type TailRead } from './tailCache.ts';
@@ -111,6 +111,10 @@ export class ReplicaLog implements CommitMember {
   /** Those of the frames from a cursor on, which a lookup has moved to a frame. */
   framesBytesFrom({ blockIndex, position }: LogCursor): number {
     const blocks = this.record.blocks.slice(blockIndex);
+    const sizeBefore = this.earlier?.sizeBefore(blockIndex) ?? null;
+    if (sizeBefore !== null)
+      return this.sizeBytes - sizeBefore - position - (blocks.length - 1) * BLOCK_DATA_START;
+    this.earlier?.findEnds(blockIndex, Infinity);
     return blocks.reduce(
       (sum, { end }) => sum + end - BLOCK_DATA_START,
       BLOCK_DATA_START - position,
@@ -184,21 +188,19 @@ export class ReplicaLog implements CommitMember {
    * of its first block is damaged.
    */
   floorByOffset(at: number): IndexEntry | undefined {
-    return this.#floor((index) => index.floorByOffset(at));
+    return this.#floor(EntryTest.atOrBelow(at));
   }
 
   /** A boundary before which every batch is older than `timestampMs`. */
   floorByTime(timestampMs: number): IndexEntry | undefined {
-    return this.#floor((index) => index.floorByTime(timestampMs));
+    return this.#floor(EntryTest.olderThan(timestampMs));
   }
 
-  #floor(
-    lookup: (index: SegmentIndex | EarlierBlocks) => IndexEntry | undefined,
-  ): IndexEntry | undefined {
-    const entry = lookup(this.index);
+  #floor(test: EntryTest): IndexEntry | undefined {
+    const entry = this.index.floor(test);
     if (entry) return entry;
     this.prepareWalk();
-    return this.earlier ? lookup(this.earlier) : firstEntry(this.record);
+    return this.earlier ? this.earlier.floor(test) : firstEntry(this.record);
   }
 
   #stage(block: BlockRef, size: number, batch: Uint8Array): void {
@@ -392,12 +394,17 @@ export class ReplicaLog implements CommitMember {
     return this.#recent?.includes(at, this.#context.deviceReads.cacheTimeMs) === true;
   }
 
-  /** Where so many bytes from a cursor on are stored. */
+  /** Makes sure that the blocks with so many bytes from a cursor on know their ends. */
+  findEnds({ blockIndex, position }: LogCursor, sizeBytes: number): void {
+    this.earlier?.findEnds(blockIndex, position + sizeBytes);
+  }
+
+  /** Where so many bytes from a cursor on are stored, as far as the blocks know their ends. */
   rangesFrom({ blockIndex, position }: LogCursor, sizeBytes: number): ByteRange[] {
     const ranges: ByteRange[] = [];
     for (let index = blockIndex, start = position, left = sizeBytes; left > 0; index += 1) {
       const block = this.record.blocks[index];
-      if (block === undefined) break;
+      if (block === undefined || block.end === 0) break;
       const end = Math.min(block.end, start + left);
       ranges.push({ address: block.address + start, end: block.address + end });
       left -= end - start;
@@ -408,8 +415,8 @@ export class ReplicaLog implements CommitMember {
 
   /** A cursor at the batch that an index entry names, or at the first batch. */
   cursorAt(place: number): LogCursor {
-    if (place === 0) return { blockIndex: 0, position: BLOCK_DATA_START };
-    return { blockIndex: Math.floor(place / BLOCK_SPAN), position: place % BLOCK_SPAN };
+    const position = Math.max(place % BLOCK_SPAN, BLOCK_DATA_START);
+    return { blockIndex: Math.floor(place / BLOCK_SPAN), position };
   }
 
   /**
@@ -418,13 +425,13 @@ export class ReplicaLog implements CommitMember {
    */
   settle(cursor: LogCursor): BlockRef {
     const { blocks } = this.record;
-    let block = assertDefined(blocks[cursor.blockIndex], 'A cursor is within the log');
-    while (cursor.position >= block.end && cursor.blockIndex < blocks.length - 1) {
+    for (;;) {
+      const block = assertDefined(blocks[cursor.blockIndex], 'A cursor is within the log');
+      if (block.end === 0) this.earlier?.findEnds(cursor.blockIndex, 1);
+      if (cursor.position < block.end || cursor.blockIndex === blocks.length - 1) return block;
       cursor.blockIndex += 1;
       cursor.position = BLOCK_DATA_START;
-      block = assertDefined(blocks[cursor.blockIndex], 'A cursor is within the log');
     }
-    return block;
   }
 
   /** The frame at a cursor; null when it is damaged. Valid until the next call. */

@@ -18,6 +18,33 @@ export interface IndexEntry {
   readonly maxTimestampBefore: number;
 }
 
+const FIELDS = { offset: 0, place: 1, maxTimestampBefore: 4 } as const;
+
+/** What a lookup wants of an entry. The entries of a log pass it up to some point. */
+export class EntryTest {
+  readonly field: 'offset' | 'maxTimestampBefore';
+  /** The field must be lower. */
+  readonly bound: number;
+
+  private constructor(field: EntryTest['field'], bound: number) {
+    this.field = field;
+    this.bound = bound;
+  }
+
+  static atOrBelow(offset: number): EntryTest {
+    return new EntryTest('offset', offset + 1);
+  }
+
+  /** Every batch before the entry is older than this. */
+  static olderThan(timestampMs: number): EntryTest {
+    return new EntryTest('maxTimestampBefore', timestampMs);
+  }
+
+  isMet(entry: IndexEntry): boolean {
+    return entry[this.field] < this.bound;
+  }
+}
+
 /** Of all indexes without an entry, which are most of them. Never changed. */
 const NO_NUMBERS: number[] = [];
 
@@ -49,16 +76,6 @@ export class SegmentIndex {
     this.#numbers = NO_NUMBERS;
   }
 
-  /** Appends what `unpack` reads. */
-  pack(numbers: number[]): void {
-    numbers.push(this.#numbers.length);
-    for (const value of this.#numbers) numbers.push(value);
-  }
-
-  unpack(next: () => number): void {
-    this.#numbers = Array.from({ length: next() }, next);
-  }
-
   /** Removes all entries and returns them. */
   takeAll(): IndexEntry[] {
     const entries = Array.from({ length: this.count }, (_, position) => this.#entryAt(position));
@@ -73,19 +90,14 @@ export class SegmentIndex {
     this.#numbers.length = count * STRIDE;
   }
 
-  /** The last entry at or below an offset; undefined in an empty replica. */
-  floorByOffset(offset: number): IndexEntry | undefined {
-    return this.#entry(this.#countWhere(0, (value) => value <= offset) - 1);
+  /** The last entry that passes a test. */
+  floor({ field, bound }: EntryTest): IndexEntry | undefined {
+    return this.#entry(this.#countWhere(FIELDS[field], (value) => value < bound) - 1);
   }
 
   /** The last entry at or below a place. */
   floorByPlace(place: number): IndexEntry | undefined {
-    return this.#entry(this.#countWhere(1, (value) => value <= place) - 1);
-  }
-
-  /** The last entry before which every batch is older than `timestampMs`. */
-  floorByTime(timestampMs: number): IndexEntry | undefined {
-    return this.#entry(this.#countWhere(4, (value) => value < timestampMs) - 1);
+    return this.#entry(this.#countWhere(FIELDS.place, (value) => value <= place) - 1);
   }
 
   /** How many entries, from the first, have a field that meets a monotonic condition. */

@@ -3,6 +3,7 @@ import type { SegmentId } from '../../base/units.ts';
 import type { ArenaSet } from './arenaSet.ts';
 import type { BlockAllocator } from './blockAllocator.ts';
 import type { BlockEpoch } from './blockHeader.ts';
+import type { BlockIndex } from './blockIndex.ts';
 import type { CatalogRecord } from './catalogRecord.ts';
 import type { Checkpoint } from './checkpoint.ts';
 import type { FrameHeader } from './frame.ts';
@@ -13,7 +14,6 @@ import type { DeviceReads } from './deviceReads.ts';
 import type { ReplayPoints } from './replayPoints.ts';
 import type { BlockRef } from './replicaRecord.ts';
 import type { ReplicaSummary } from './replicaSummary.ts';
-import type { SegmentIndex } from './segmentIndex.ts';
 import type { SnapshotFiles } from './snapshotFiles.ts';
 import type { StreamWriter } from './streamWriter.ts';
 import type { TailCache } from './tailCache.ts';
@@ -40,7 +40,7 @@ export interface StorageContext {
   readonly peeker: FramePeeker;
   readonly deviceReads: DeviceReads;
   /** Those of blocks that were written or read last. The one that was used last is at the end. */
-  readonly blockIndexes: Map<BlockRef, SegmentIndex>;
+  readonly blockIndexes: Map<BlockRef, BlockIndex>;
   /** The packed logs (coldLog.ts), and the segments whose logs are not packed. */
   readonly coldNumbers: NumberStore;
   readonly warmIds: Set<number>;

@@ -2,7 +2,7 @@
 import { assertDefined } from '../../base/assert.ts';
 import { failureOf } from '../../base/system/operationRunner.ts';
 import { firstBadHeader } from './blockCheck.ts';
-import { EarlierBlocks, isIndexed } from './earlierBlocks.ts';
+import { EarlierBlocks } from './earlierBlocks.ts';
 import { decodeFrame, FRAME_PEEK_BYTES, newFrame } from './frame.ts';
 import { blockBytes } from './geometry.ts';
 import type { ReplicaLog } from './replicaLog.ts';
@@ -61,11 +61,10 @@ export function restoreSummary(tools: Tools, log: ReplicaLog, summary: ReplicaSu
   log.digest.low = summary.digestLow;
   log.maxTimestamp = summary.maxTimestamp;
   log.sizeBytes = sizeBytes;
-  if (blockCount > 1 || isIndexed(last))
-    log.earlier = new EarlierBlocks(tools, log.record, {
-      sequence: blockCount,
-      sizeBefore: sizeBytes,
-    });
+  log.earlier = EarlierBlocks.skipping(tools, log.record, {
+    sequence: blockCount,
+    sizeBefore: sizeBytes,
+  });
 }
 
 function lastBlock({ blocks }: ReplicaRecord, { blockCount }: ReplicaSummary): BlockRef {

@@ -49,6 +49,7 @@ export class TimeSearch {
     const { context, router } = this.#services;
     const { segmentId } = segment;
     let isLeaderOld = false;
+    let isAnyBusy = false;
     for (const { address, diskId } of router.remoteReplicas(segment)) {
       try {
         const request = { segmentId, diskId, timestampMs };
@@ -56,11 +57,19 @@ export class TimeSearch {
       } catch (error) {
         if (!isWalrusError(error)) throw error;
         isLeaderOld ||= error.code === 'UNKNOWN_COMMAND' && diskId === segment.leader.diskId;
+        isAnyBusy ||= error.code === 'TIMED_OUT' && this.#isAlive(segment, diskId);
       }
     }
-    if (segment.endOffset !== null) return await this.#scan(segment, timestampMs);
+    // A busy replica finishes its search, and has the answer for a retry. A scan would add to its
+    // load.
+    if (segment.endOffset !== null && !isAnyBusy) return await this.#scan(segment, timestampMs);
     if (isLeaderOld) return null;
     throw searchUnavailable(segment);
+  }
+
+  #isAlive({ ensemble }: SegmentRecord, diskId: string): boolean {
+    const { aliveNodeIds } = this.#services.context.parts.session;
+    return ensemble.some((place) => place.diskId === diskId && aliveNodeIds.has(place.nodeId));
   }
 
   /**

@@ -1,0 +1,26 @@
+/**
+ * A search that reads a few bytes here and there, each read depending on the one before. It keeps
+ * what it learns, so a second run reads nothing. That lets a reader that may not wait for the
+ * device have the first run made in the thread pool (docs/adr/0345).
+ */
+import { failureOf } from '../../base/system/operationRunner.ts';
+import type { ByteRange } from './pageLoader.ts';
+import type { StorageContext } from './storageContext.ts';
+
+/** Yields the ranges that it needs, and gets their bytes, or null if they cannot be read. */
+export type Seek<Result> = Generator<ByteRange, Result, Uint8Array | null>;
+
+/** Runs a seek to its end, or interrupts a guarded reader if it needs the disk. */
+export function runSeek<Result>(
+  { arenas, deviceReads }: Pick<StorageContext, 'arenas' | 'deviceReads'>,
+  seek: Seek<Result>,
+): Result {
+  let step = seek.next();
+  if (step.done !== true && deviceReads.isGuarded) deviceReads.seekAside(step.value, seek);
+  while (step.done !== true) {
+    const { address, end } = step.value;
+    const bytes = new Uint8Array(end - address);
+    step = seek.next(failureOf(() => arenas.read(bytes, address)) ? null : bytes);
+  }
+  return step.value;
+}
