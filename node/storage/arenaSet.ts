@@ -2,13 +2,14 @@
  * The arena files of a disk. Knows how far each file reaches (its frontier, in chunks): beyond it
  * nothing has been allocated.
  */
-import { assertDefined } from '../../base/assert.ts';
-import type { Disk, DiskFile } from '../../base/system/disk.ts';
+import { assert, assertDefined } from '../../base/assert.ts';
+import type { Disk } from '../../base/system/disk.ts';
 import { bytesOfWrite } from '../../base/system/diskQueue.ts';
-import type { OpenOperation, WriteOperation } from '../../base/system/diskQueue.ts';
+import type { DiskQueue, OpenOperation, WriteOperation } from '../../base/system/diskQueue.ts';
 import { failureOf, syncInBackground, takenBytesOf } from '../../base/system/operationRunner.ts';
 import { isWalrusError, WalrusError } from '../../base/errors.ts';
 import { KIB } from '../../base/units.ts';
+import { ArenaFiles, isFileLost, OPEN_ARENAS_MAX } from './arenaFiles.ts';
 import type { CommitTask } from './commitPlan.ts';
 import type { FreeSpace } from './freeSpace.ts';
 import {
@@ -27,8 +28,8 @@ import { UnreadablePages } from './unreadablePages.ts';
 interface Arena {
   readonly number: number;
   readonly path: string;
-  /** Null until a group has created it. After the start, it is only read. */
-  file: DiskFile | null;
+  /** False until a group has created its file. */
+  exists: boolean;
   frontierChunks: number;
   /** With the writes that are planned. */
   sizeBytes: number;
@@ -40,11 +41,6 @@ export interface StagedBytes {
   readonly length: number;
   readonly address: number;
 }
-
-/**
- * Errors that say nothing about the disk: the process may not open the file, or has too many open.
- */
-const NOT_LET: readonly unknown[] = ['EACCES', 'EPERM', 'EROFS', 'EMFILE', 'ENFILE'];
 
 /**
  * The zeros of one write. Linux keeps them in one folio of the page cache, and walks through all of
@@ -60,6 +56,13 @@ export const ZEROS = new Uint8Array(64 * KIB);
 export interface SharedDisk {
   /** The most that all arenas may take. */
   readonly limitBytes: number;
+}
+
+export interface ArenaSetOptions {
+  readonly disk: Disk;
+  readonly queue: DiskQueue;
+  readonly space: FreeSpace;
+  readonly shared?: SharedDisk | undefined;
 }
 
 /** All arenas; the only code that opens, writes and reads their files. */
@@ -81,12 +84,30 @@ export class ArenaSet {
    * owners.
    */
   readonly #lost = new Map<number, string>();
-  /** Those that `syncTouched` syncs. */
-  readonly #touched = new Set<Arena>();
+  readonly #files: ArenaFiles;
+  /** The paths of those that `syncTouched` syncs. */
+  readonly #touched = new Set<string>();
+  /** Those with chunks beyond their frontiers. */
+  readonly #growing = new Set<Arena>();
+  #nextNumber = 0;
+  /** The sums of the frontiers, and of the files' sizes. */
+  #chunkCount = 0;
+  #allocatedBytes = 0;
   /** Those of the replica that is being read. */
   #staged: readonly StagedBytes[] = [];
 
-  constructor(disk: Disk, space: FreeSpace, shared?: SharedDisk) {
+  constructor({ disk, queue, space, shared }: ArenaSetOptions) {
+    this.#files = new ArenaFiles({
+      disk,
+      queue,
+      // The rest of an embedding program may use up the descriptors at any time.
+      countMax: shared ? Infinity : OPEN_ARENAS_MAX,
+      beforeClose: (path, file) => {
+        if (!this.#touched.delete(path)) return;
+        file.sync(); // a later descriptor might not learn that writeback has failed
+        space.noteFile(path, { takenBytes: takenBytesOf(file) });
+      },
+    });
     this.shared = shared;
     this.#space = space;
     this.#disk = disk;
@@ -103,30 +124,55 @@ export class ArenaSet {
    * fails with that reason.
    */
   #open(number: number): void {
+    const path = arenaPath(number);
     try {
-      const file = this.#disk.open(arenaPath(number));
-      const sizeBytes = file.sizeBytes();
-      const frontierChunks = Math.min(ARENA_CHUNKS, Math.ceil(sizeBytes / CHUNK_BYTES));
-      this.#arenas.set(number, {
-        number,
-        path: arenaPath(number),
-        file,
-        frontierChunks,
-        sizeBytes,
-      });
+      const file = this.#files.add(path, this.#disk.open(path));
+      this.#space.noteFile(path, { takenBytes: takenBytesOf(file) });
+      this.#add(number, true, file.sizeBytes());
     } catch (error) {
-      if (this.shared) throw error; // there is no other copy, and the next attempt may work
-      if (!isWalrusError(error, 'DISK_FAILED') || NOT_LET.includes(error.details['errno']))
-        throw error;
-      this.#lost.set(number, `the arena file cannot be opened (${error.message})`);
+      // An embedded store has no other copy, and the next attempt may work.
+      if (this.shared || !isFileLost(error)) throw error;
+      this.#lose(number, `the arena file cannot be opened (${error.message})`);
     }
+  }
+
+  #add(number: number, exists: boolean, sizeBytes: number): Arena {
+    const arena = { number, path: arenaPath(number), exists, frontierChunks: 0, sizeBytes: 0 };
+    this.#arenas.set(number, arena);
+    this.#nextNumber = Math.max(this.#nextNumber, number + 1);
+    this.#setSize(arena, sizeBytes);
+    this.#setFrontier(arena, Math.min(ARENA_CHUNKS, Math.ceil(sizeBytes / CHUNK_BYTES)));
+    return arena;
+  }
+
+  #lose(number: number, why: string): void {
+    if (!this.#lost.has(number)) this.#lost.set(number, why);
+    this.#nextNumber = Math.max(this.#nextNumber, number + 1);
+  }
+
+  #setFrontier(arena: Arena, frontierChunks: number): void {
+    this.#chunkCount += frontierChunks - arena.frontierChunks;
+    arena.frontierChunks = frontierChunks;
+    this.#space.noteFile(arena.path, { fullBytes: frontierChunks * CHUNK_BYTES });
+    if (frontierChunks < ARENA_CHUNKS) this.#growing.add(arena);
+    else this.#growing.delete(arena);
+  }
+
+  #setSize(arena: Arena, sizeBytes: number): void {
+    this.#allocatedBytes += sizeBytes - arena.sizeBytes;
+    arena.sizeBytes = sizeBytes;
+  }
+
+  /** The arena of an address is written up to so many bytes after it. */
+  #extend(address: number, length: number): Arena {
+    const arena = this.#arenaOf(address);
+    this.#setSize(arena, Math.max(arena.sizeBytes, (address % ARENA_BYTES) + length));
+    return arena;
   }
 
   /** Bytes of all arena files. */
   get allocatedBytes(): number {
-    let sum = 0;
-    for (const arena of this.#arenas.values()) sum += arena.sizeBytes;
-    return sum;
+    return this.#allocatedBytes;
   }
 
   /** The addresses of all chunks within the frontiers, in order. */
@@ -145,11 +191,11 @@ export class ArenaSet {
     const number = arenaOf(address);
     const arena = this.#arenas.get(number);
     if (!arena) {
-      this.#lost.set(number, this.#lost.get(number) ?? 'the arena file is missing');
+      this.#lose(number, 'the arena file is missing');
       return;
     }
     const end = Math.ceil(((address % ARENA_BYTES) + sizeBytes) / CHUNK_BYTES);
-    arena.frontierChunks = Math.max(arena.frontierChunks, end);
+    if (end > arena.frontierChunks) this.#setFrontier(arena, end);
   }
 
   /** Why the arena of a claimed block cannot be used. */
@@ -174,12 +220,13 @@ export class ArenaSet {
    */
   nextFreshChunk(count = 1): number {
     this.#requireSpace(count * CHUNK_BYTES);
-    for (const arena of this.#arenas.values()) {
-      if (arena.frontierChunks + count <= ARENA_CHUNKS) {
-        return arena.number * ARENA_BYTES + arena.frontierChunks * CHUNK_BYTES;
-      }
+    let lowest: Arena | undefined;
+    for (const arena of this.#growing) {
+      const isLower = arena.number < (lowest?.number ?? Infinity);
+      if (isLower && arena.frontierChunks + count <= ARENA_CHUNKS) lowest = arena;
     }
-    const number = Math.max(-1, ...this.#arenas.keys(), ...this.#lost.keys()) + 1;
+    if (lowest) return lowest.number * ARENA_BYTES + lowest.frontierChunks * CHUNK_BYTES;
+    const number = this.#nextNumber;
     if (number >= ARENAS_MAX) {
       throw new WalrusError('DISK_FULL', `Cannot make another arena: there are ${ARENAS_MAX}`);
     }
@@ -191,9 +238,8 @@ export class ArenaSet {
   /** Its name is durable before the catalog mentions a block in it. */
   #create(number: number): void {
     const path = arenaPath(number);
-    const file = this.addTask ? null : this.#disk.create(path); // the start ends with a sync of names
-    const arena: Arena = { number, path, file, frontierChunks: 0, sizeBytes: 0 };
-    this.#arenas.set(number, arena);
+    if (!this.addTask) this.#files.add(path, this.#disk.create(path)); // the start syncs the names
+    const arena = this.#add(number, !this.addTask, 0);
     const open: OpenOperation = { kind: 'open', path };
     this.addTask?.({
       operations: [
@@ -202,7 +248,8 @@ export class ArenaSet {
         open,
       ],
       onDone: () => {
-        arena.file = assertDefined(open.file, 'An opened arena has a file');
+        this.#files.add(path, assertDefined(open.file, 'An opened arena has a file'));
+        arena.exists = true;
         this.#space.noteWritten(path);
       },
     });
@@ -222,7 +269,7 @@ export class ArenaSet {
    */
   preallocate(address: number, sizeBytes: number): void {
     const arena = this.#arenaOf(address);
-    const file = assertDefined(arena.file, 'An arena of a shared disk has its file');
+    const file = this.#files.get(arena.path);
     const start = address % ARENA_BYTES;
     const end = start + sizeBytes;
     const fileBytes = file.sizeBytes();
@@ -235,25 +282,25 @@ export class ArenaSet {
     if (end > fileBytes) fill(fileBytes, Math.ceil(end / CHUNK_BYTES) * CHUNK_BYTES);
   }
 
-  /** Cuts up to `countMax` of these chunks off the ends of their files, and returns the rest. */
+  /** Cuts up to `countMax` of these chunks off the ends of their files, and returns those. */
   cutOff(freeChunks: readonly number[], countMax: number): number[] {
-    const left = new Set(freeChunks);
+    const free = new Set(freeChunks);
+    const cut: number[] = [];
     for (const arena of this.#arenas.values()) {
-      const first = arena.number * ARENA_BYTES;
-      while (
-        arena.frontierChunks > 0 &&
-        freeChunks.length - left.size < countMax &&
-        left.delete(first + (arena.frontierChunks - 1) * CHUNK_BYTES)
-      )
-        arena.frontierChunks -= 1;
+      const lastChunk = (): number =>
+        arena.number * ARENA_BYTES + (arena.frontierChunks - 1) * CHUNK_BYTES;
+      while (arena.frontierChunks > 0 && cut.length < countMax && free.has(lastChunk())) {
+        cut.push(lastChunk());
+        this.#setFrontier(arena, arena.frontierChunks - 1);
+      }
       const sizeBytes = arena.frontierChunks * CHUNK_BYTES;
+      const truncate = (): void => this.#files.get(arena.path).truncate(sizeBytes);
       // A file that stays too long does no harm, and is cut the next time.
-      if (sizeBytes >= arena.sizeBytes || failureOf(() => arena.file?.truncate(sizeBytes)))
-        continue;
-      arena.sizeBytes = sizeBytes;
+      if (sizeBytes >= arena.sizeBytes || failureOf(truncate)) continue;
+      this.#setSize(arena, sizeBytes);
       this.#space.noteWritten(arena.path);
     }
-    return [...left];
+    return cut;
   }
 
   /** Whether a chunk is still beyond its arena's frontier. */
@@ -264,18 +311,13 @@ export class ArenaSet {
 
   /** Moves the frontier over the chunks that `nextFreshChunk` gave. */
   takeFreshChunk(address: number, count = 1): void {
-    this.#arenaOf(address).frontierChunks += count;
+    const arena = this.#arenaOf(address);
+    this.#setFrontier(arena, arena.frontierChunks + count);
   }
 
-  /**
-   * What the files still grow by when all their blocks are filled. That includes the unwritten ends
-   * of blocks, or their next owners would use up the ballast.
-   */
+  /** As `FreeSpace.promisedBytes`. */
   get promisedBytes(): number {
-    let promised = 0;
-    for (const { path, frontierChunks } of this.#arenas.values())
-      promised += Math.max(0, frontierChunks * CHUNK_BYTES - this.#space.takenBytesOf(path));
-    return promised;
+    return this.#space.promisedBytes;
   }
 
   /** Free space that is neither ballast nor promised. May be negative. */
@@ -284,9 +326,7 @@ export class ArenaSet {
   }
 
   #requireSpace(bytes: number): void {
-    let chunkCount = 0;
-    for (const { frontierChunks } of this.#arenas.values()) chunkCount += frontierChunks;
-    if (this.shared && chunkCount * CHUNK_BYTES + bytes > this.shared.limitBytes) {
+    if (this.shared && this.#chunkCount * CHUNK_BYTES + bytes > this.shared.limitBytes) {
       const message =
         'Cannot store more: the store has reached its maxSizeBytes; delete records, or raise it';
       throw new WalrusError('DISK_FULL', message);
@@ -301,11 +341,8 @@ export class ArenaSet {
 
   /** Writes outside a group, blocking. While the disk is being opened, `syncTouched` follows. */
   write(bytes: Uint8Array, address: number): void {
-    const arena = this.#arenaOf(address);
-    const position = address % ARENA_BYTES;
-    assertDefined(arena.file, 'An arena has its file at the start').write(bytes, position);
-    arena.sizeBytes = Math.max(arena.sizeBytes, position + bytes.length);
-    this.#touched.add(arena);
+    this.#files.get(this.#arenaOf(address).path).write(bytes, address % ARENA_BYTES);
+    this.#touched.add(this.#extend(address, bytes.length).path);
   }
 
   /** The same for what a start restores. On a node's full disk, the bytes are held in memory. */
@@ -317,13 +354,12 @@ export class ArenaSet {
     if (error.code !== 'DISK_FULL' || this.shared) throw error;
     held.problem = error;
     held.hold(bytes, address);
-    const arena = this.#arenaOf(address);
-    arena.sizeBytes = Math.max(arena.sizeBytes, (address % ARENA_BYTES) + bytes.length);
+    this.#extend(address, bytes.length);
   }
 
   /** The arena may have writes of an earlier process that are not synced. */
   touch(address: number): void {
-    this.#touched.add(this.#arenaOf(address));
+    this.#touched.add(this.#arenaOf(address).path);
   }
 
   /**
@@ -343,10 +379,10 @@ export class ArenaSet {
       elapsedMs: 0,
     };
     const sizeBytes = bytesOfWrite(write);
-    arena.sizeBytes = Math.max(arena.sizeBytes, position + sizeBytes);
+    this.#extend(address, sizeBytes);
     if (!isDirect) this.cachedWriteBytes += sizeBytes;
     this.unreadable.forget(address, address + sizeBytes);
-    if (arena.file) this.#space.noteWritten(path);
+    if (arena.exists) this.#space.noteWritten(path);
     return write;
   }
 
@@ -393,13 +429,15 @@ export class ArenaSet {
 
   /** The same without the bytes that are only in memory. */
   readStored(into: Uint8Array, address: number): void {
-    into.fill(0, this.#arenaOf(address).file?.read(into, address % ARENA_BYTES) ?? 0);
+    const { exists, path } = this.#arenaOf(address);
+    into.fill(0, exists ? this.#files.get(path).read(into, address % ARENA_BYTES) : 0);
   }
 
   /** Reads in the thread pool, to fill the page cache. Does nothing if the arena is lost. */
   async readAside(into: Uint8Array, address: number): Promise<WalrusError | null> {
     try {
-      await this.#arenas.get(arenaOf(address))?.file?.readAsync(into, address % ARENA_BYTES);
+      const arena = this.#arenas.get(arenaOf(address));
+      if (arena?.exists) await this.#files.readAside(arena.path, into, address % ARENA_BYTES);
     } catch (error) {
       if (!isWalrusError(error)) throw error;
       return error;
@@ -408,31 +446,32 @@ export class ArenaSet {
     return null;
   }
 
-  /** Measures the free space and all arenas, blocking. */
+  /** Measures the free space and the open arenas, blocking. The others have not changed. */
   measureAll(): void {
-    const arenas = [...this.#arenas.values()];
+    const files = [...this.#files.entries()];
     this.#space.adopt({
-      paths: arenas.map(({ path }) => path),
-      takenBytes: arenas.map(({ file }) => (file ? takenBytesOf(file) : 0)),
+      paths: files.map(([path]) => path),
+      takenBytes: files.map(([, file]) => takenBytesOf(file)),
       freeBytes: this.#disk.freeBytes(),
     });
   }
 
   /** Makes durable what a start has written or touched, blocking. */
   syncTouched(): void {
-    for (const arena of this.#touched) arena.file?.sync();
+    for (const path of this.#touched) this.#files.get(path).sync();
     this.#touched.clear();
   }
 
-  /** Makes everything durable, without blocking. */
+  /** Makes everything on a shared disk durable, without blocking. */
   syncAllAsync(done: (error: WalrusError | null) => void): void {
-    const files = [...this.#arenas.values()].flatMap(({ file }) => file ?? []);
+    assert(this.shared !== undefined, 'Only a shared disk has all its arenas open');
+    const files = Array.from(this.#files.entries(), ([, file]) => file);
     if (files.length === 0) done(null);
     else syncInBackground(files, done);
   }
 
   close(): void {
-    for (const arena of this.#arenas.values()) arena.file?.close();
+    this.#files.close();
   }
 
   #arenaOf(address: number): Arena {

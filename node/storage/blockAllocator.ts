@@ -3,56 +3,45 @@
  * blocks of one class. When the last one is freed, the chunk can be used for anything. A block of
  * several chunks has them to itself. All of this is derived from the catalog at the start.
  */
-import { assert, assertDefined } from '../../base/assert.ts';
+import { assertDefined } from '../../base/assert.ts';
 import type { ArenaSet } from './arenaSet.ts';
-import {
-  ARENA_BYTES,
-  BLOCK_CLASS_BYTES,
-  blockBytes,
-  CHUNK_BYTES,
-  CHUNK_CLASS,
-} from './geometry.ts';
 import type { CatalogState } from './catalog.ts';
+import { ChunkTable } from './chunkTable.ts';
+import { FreeBlocks } from './freeBlocks.ts';
+import { BLOCK_CLASS_BYTES, blockBytes, CHUNK_BYTES, CHUNK_CLASS } from './geometry.ts';
 import type { BlockRef } from './replicaRecord.ts';
 
-interface Chunk {
-  readonly blockClass: number;
-  usedCount: number;
-}
+type Block = Pick<BlockRef, 'address' | 'blockClass'>;
 
 /**
  * Allocates blocks by size class. The most recently freed ones are used first, but on a shared disk
- * the lowest ones, so that the ends of the files become free.
+ * the lowest chunks, so that the ends of the files become free.
  */
 export class BlockAllocator {
   readonly #arenas: ArenaSet;
-  readonly #chunks = new Map<number, Chunk>();
-  readonly #freeBlocks: number[][] = BLOCK_CLASS_BYTES.map(() => []);
-  #freeChunks: number[] = [];
-  /** Chunks that this process has added, and of which nothing was freed yet. */
-  readonly #newChunks = new Set<number>();
+  readonly #chunks = new ChunkTable();
+  /** Of the classes below a whole chunk. */
+  readonly #freeBlocks = BLOCK_CLASS_BYTES.slice(0, CHUNK_CLASS).map(() => new FreeBlocks());
   #usedBytes = 0;
   #pinCount = 0;
-  readonly #freedWhilePinned: { address: number; blockClass: number }[] = [];
+  readonly #freedWhilePinned: Block[] = [];
   /** The bytes of all blocks that this process has allocated. */
   takenBytes = 0;
   /** Called when a chunk was taken, so that new ones can be prepared. */
   onChunkTaken: () => void = () => undefined;
 
-  /** @param used - Address and class of every block that is in use. */
-  constructor(arenas: ArenaSet, used: readonly { address: number; blockClass: number }[]) {
+  /** @param used - Every block that is in use. */
+  constructor(arenas: ArenaSet, used: readonly Block[]) {
     this.#arenas = arenas;
-    const addresses = new Set<number>();
+    const chunks = this.#chunks;
+    const smallAddresses = new Set<number>();
     for (const { address, blockClass } of used) {
-      addresses.add(address);
+      if (blockClass < CHUNK_CLASS) smallAddresses.add(address);
       this.#use(address, blockClass);
     }
-    for (const address of arenas.chunkAddresses().reverse()) {
-      const chunk = this.#chunks.get(address);
-      if (!chunk) this.#freeChunks.push(address);
-      else if (chunk.blockClass <= CHUNK_CLASS) {
-        this.#addFreeBlocks(address, chunk.blockClass, addresses);
-      }
+    for (const chunk of arenas.chunkAddresses().reverse()) {
+      if (chunks.blockCount(chunk) === 0) chunks.addFree(chunk);
+      else this.#divide(chunk, chunks.blockClass(chunk), smallAddresses);
     }
   }
 
@@ -61,12 +50,12 @@ export class BlockAllocator {
   }
 
   get usedChunkCount(): number {
-    return this.#chunks.size;
+    return this.#chunks.usedCount;
   }
 
   /** Chunks that are written with zeros and free. */
   get freeChunkCount(): number {
-    return this.#freeChunks.length;
+    return this.#chunks.freeCount;
   }
 
   /**
@@ -75,20 +64,20 @@ export class BlockAllocator {
    */
   get freeBytes(): number {
     return this.#freeBlocks.reduce(
-      (sum, { length }, blockClass) =>
-        sum + Math.max(0, length * blockBytes(blockClass) - CHUNK_BYTES),
-      this.#freeChunks.length * CHUNK_BYTES,
+      (sum, { count }, blockClass) =>
+        sum + Math.max(0, count * blockBytes(blockClass) - CHUNK_BYTES),
+      this.#chunks.freeCount * CHUNK_BYTES,
     );
   }
 
   /** Whether the space at an address may hold old data, which the page cache no longer has. */
   isReused(address: number): boolean {
-    return !this.#newChunks.has(chunkOf(address));
+    return !this.#chunks.isNew(chunkOf(address));
   }
 
   /** The largest class that has a free block of at least this size; null if there is none. */
   freeClassFor(sizeBytes: number): number | null {
-    const blockClass = this.#freeBlocks.findLastIndex(({ length }) => length > 0);
+    const blockClass = this.#freeBlocks.findLastIndex(({ count }) => count > 0);
     return blockClass >= 0 && blockBytes(blockClass) >= sizeBytes ? blockClass : null;
   }
 
@@ -98,7 +87,9 @@ export class BlockAllocator {
    */
   allocate(blockClass: number): number {
     const address =
-      blockClass > CHUNK_CLASS ? this.#takeRun(blockClass) : this.#takeBlock(blockClass);
+      blockClass < CHUNK_CLASS
+        ? this.#takeSmall(blockClass)
+        : this.#takeChunks(blockBytes(blockClass) / CHUNK_BYTES);
     this.#use(address, blockClass);
     try {
       if (this.#arenas.shared) this.#arenas.preallocate(address, blockBytes(blockClass));
@@ -122,55 +113,41 @@ export class BlockAllocator {
 
   /** Gives up to `countMax` free chunks back, but not the lowest `keptCount`. Returns how many. */
   shrink(keptCount: number, countMax: number): number {
-    const free = this.#freeChunks.toSorted((a, b) => a - b);
-    assert(
-      free.every((address) => !this.#chunks.has(address)),
-      'A free chunk has no blocks',
-    );
-    this.#freeChunks = [
-      ...free.slice(0, keptCount),
-      ...this.#arenas.cutOff(free.slice(keptCount), countMax),
-    ];
-    return free.length - this.#freeChunks.length;
+    const cut = this.#arenas.cutOff(this.#chunks.freeChunks().slice(keptCount), countMax);
+    for (const chunk of cut) this.#chunks.take(chunk);
+    return cut.length;
   }
 
-  /** Puts the lowest addresses next in line. Returns whether a free chunk lies below the blocks. */
-  #preferLowest(freeBlocks: number[]): boolean {
-    for (const list of [freeBlocks, this.#freeChunks]) list.sort((a, b) => b - a);
-    return (this.#freeChunks.at(-1) ?? Infinity) < (freeBlocks.at(-1) ?? 0);
-  }
-
-  #takeBlock(blockClass: number): number {
+  #takeSmall(blockClass: number): number {
     const free = assertDefined(this.#freeBlocks[blockClass], 'A block class must be known');
-    const hasLowerChunk = this.#arenas.shared !== undefined && this.#preferLowest(free);
-    if (free.length === 0 || hasLowerChunk) {
-      const chunk = this.#takeChunk();
-      this.#chunkAt(chunk, blockClass);
-      this.#addFreeBlocks(chunk, blockClass, new Set());
+    const isShared = this.#arenas.shared !== undefined;
+    let chunk = isShared ? free.lowestChunk() : free.nextChunk();
+    if (chunk === undefined || (isShared && (this.#chunks.lowestRun(1) ?? Infinity) < chunk)) {
+      chunk = this.#takeChunks(1);
+      this.#divide(chunk, blockClass, new Set());
     }
-    return assertDefined(free.pop(), 'A new chunk has free blocks');
+    return free.take(chunk);
   }
 
   /** Free chunks side by side, or fresh ones. */
-  #takeRun(blockClass: number): number {
-    const count = blockBytes(blockClass) / CHUNK_BYTES;
-    const found = firstRun(this.#freeChunks, count);
-    if (found === undefined) {
-      const address = this.#arenas.nextFreshChunk(count);
-      this.#arenas.takeFreshChunk(address, count);
-      return address;
-    }
-    const end = found + blockBytes(blockClass);
-    this.#freeChunks = this.#freeChunks.filter((chunk) => chunk < found || chunk >= end);
+  #takeChunks(count: number): number {
+    const chunks = this.#chunks;
+    const isAny = count === 1 && !this.#arenas.shared;
+    let first = isAny ? chunks.takeNext() : chunks.lowestRun(count);
+    if (first === undefined) {
+      first = this.#arenas.nextFreshChunk(count);
+      this.#arenas.takeFreshChunk(first, count);
+      if (count > 1) return first;
+      chunks.markNew(first);
+    } else if (!isAny) chunks.take(first, count);
     this.onChunkTaken();
-    return found;
+    return first;
   }
 
   #use(address: number, blockClass: number): void {
     const end = address + blockBytes(blockClass);
-    for (let chunk = chunkOf(address); chunk < end; chunk += CHUNK_BYTES) {
-      this.#chunkAt(chunk, blockClass).usedCount += 1;
-    }
+    for (let chunk = chunkOf(address); chunk < end; chunk += CHUNK_BYTES)
+      this.#chunks.addBlock(chunk, blockClass);
     this.#usedBytes += end - address;
   }
 
@@ -180,65 +157,33 @@ export class BlockAllocator {
   }
 
   #freeNow(address: number, blockClass: number): void {
-    this.#arenas.held.drop(address, blockBytes(blockClass));
     const end = address + blockBytes(blockClass);
+    const free = this.#freeBlocks[blockClass];
+    this.#arenas.held.drop(address, end - address);
     for (let chunk = chunkOf(address); chunk < end; chunk += CHUNK_BYTES) {
-      this.#freeIn(chunk, address, blockClass);
+      const leftCount = this.#chunks.removeBlock(chunk, blockClass);
+      if (!this.#arenas.holds(address)) continue; // it is in a lost arena, which cannot be used
+      if (leftCount > 0) free?.add(chunk, address - chunk);
+      else {
+        free?.removeChunk(chunk);
+        this.#chunks.addFree(chunk);
+      }
     }
     this.#usedBytes -= end - address;
   }
 
-  /** Frees what a block has of a chunk. */
-  #freeIn(chunkAddress: number, address: number, blockClass: number): void {
-    const chunk = this.#chunkAt(chunkAddress, blockClass);
-    assert(chunk.usedCount > 0, 'A block is freed once');
-    chunk.usedCount -= 1;
-    this.#newChunks.delete(chunkAddress);
-    if (!this.#arenas.holds(address)) return; // it is in a lost arena, which cannot be used
-    const free = this.#freeBlocks[blockClass] ?? [];
-    if (chunk.usedCount > 0) {
-      free.push(address);
-      return;
-    }
-    if (blockClass <= CHUNK_CLASS) {
-      this.#freeBlocks[blockClass] = free.filter((block) => chunkOf(block) !== chunkAddress);
-    }
-    this.#chunks.delete(chunkAddress);
-    this.#freeChunks.push(chunkAddress);
-  }
-
   /** Adds a prepared chunk. It is used after the recycled ones. */
   addPreparedChunk(address: number): void {
-    this.#freeChunks.unshift(address);
-    this.#newChunks.add(address);
+    this.#chunks.addFree(address, true);
+    this.#chunks.markNew(address);
   }
 
-  #takeChunk(): number {
-    let address = this.#freeChunks.pop();
-    if (address === undefined) {
-      address = this.#arenas.nextFreshChunk();
-      this.#arenas.takeFreshChunk(address);
-      this.#newChunks.add(address);
-    }
-    this.onChunkTaken();
-    return address;
-  }
-
-  #chunkAt(address: number, blockClass: number): Chunk {
-    let chunk = this.#chunks.get(address);
-    if (!chunk) {
-      chunk = { blockClass, usedCount: 0 };
-      this.#chunks.set(address, chunk);
-    }
-    assert(chunk.blockClass === blockClass, 'The blocks of a chunk are of one class');
-    return chunk;
-  }
-
-  #addFreeBlocks(chunk: number, blockClass: number, used: ReadonlySet<number>): void {
-    const free = assertDefined(this.#freeBlocks[blockClass], 'A block class must be known');
+  /** Lists those blocks of a chunk that are not used. */
+  #divide(chunk: number, blockClass: number, used: ReadonlySet<number>): void {
+    const free = this.#freeBlocks[blockClass];
     const size = blockBytes(blockClass);
-    for (let at = CHUNK_BYTES - size; at >= 0; at -= size) {
-      if (!used.has(chunk + at)) free.push(chunk + at);
+    for (let at = CHUNK_BYTES - size; free && at >= 0; at -= size) {
+      if (!used.has(chunk + at)) free.add(chunk, at);
     }
   }
 }
@@ -246,20 +191,6 @@ export class BlockAllocator {
 /** The address of the chunk that a block is in. */
 export function chunkOf(address: number): number {
   return address - (address % CHUNK_BYTES);
-}
-
-/**
- * The first of `count` chunks that lie side by side in one arena; undefined when there are none.
- */
-function firstRun(chunks: readonly number[], count: number): number | undefined {
-  const sorted = chunks.toSorted((a, b) => a - b);
-  let start = 0;
-  for (const [index, address] of sorted.entries()) {
-    const isNext = address % ARENA_BYTES !== 0 && sorted[index - 1] === address - CHUNK_BYTES;
-    if (!isNext) start = index;
-    if (index - start + 1 === count) return sorted[start];
-  }
-  return undefined;
 }
 
 /** Moves the frontiers of the arenas beyond every block in the catalog. */

@@ -1,7 +1,7 @@
 /**
  * The catalog: a log of which replicas exist, their fences and their blocks. Synced by the same
- * group commit as the data. Rewritten as a whole when it has grown (a new file, made durable, then
- * renamed over the old one).
+ * group commit as the data. When it has grown, a new file is written beside it (catalogDraft.ts),
+ * made durable, and renamed over it.
  *
  * A bad record is a torn write when no valid record says that it was once synced; then the log ends
  * before it. Otherwise, or if it lacks what the checkpoint has seen in it, the catalog is damaged
@@ -12,7 +12,7 @@ import { assert } from '../../base/assert.ts';
 import { ByteReader, ByteWriter } from '../../base/binary/bytes.ts';
 import { crc32c } from '../../base/binary/crc32c.ts';
 import type { Disk, DiskFile } from '../../base/system/disk.ts';
-import { replacementOf, writeOf, type DiskOperation } from '../../base/system/diskQueue.ts';
+import { writeOf, type DiskOperation } from '../../base/system/diskQueue.ts';
 import { runBlocking } from '../../base/system/operationRunner.ts';
 import { isWalrusError, messageOf, WalrusError } from '../../base/errors.ts';
 import { KIB, MIB } from '../../base/units.ts';
@@ -24,6 +24,7 @@ import {
   writeCatalogRecord,
   type CatalogRecord,
 } from './catalogRecord.ts';
+import { CatalogDraft, DRAFT_SLICE_BYTES, type ReplicaRecords } from './catalogDraft.ts';
 import type { CatalogPrefix, CatalogProof } from './checkpointHeader.ts';
 import type { CommitPlan } from './commitPlan.ts';
 import { STORAGE_DIRECTORY } from './geometry.ts';
@@ -80,6 +81,7 @@ export class Catalog {
   #rewriteAt = REWRITE_BYTES_MIN;
   readonly #pending = new ByteWriter(4 * KIB);
   #writing: Writing | null = null;
+  #draft: CatalogDraft | null = null;
   /** A rewrite has found no space, and its file is still there. */
   #hasLeftover = false;
   #keepsSpare = false;
@@ -140,6 +142,7 @@ export class Catalog {
 
   /** Adds a record to the next group. */
   append(record: CatalogRecord): void {
+    this.#draft?.follow(record);
     // During a rewrite it is open which file gets the record, so it proves nothing about either.
     writeCatalogRecord(
       this.#pending,
@@ -153,7 +156,7 @@ export class Catalog {
    * @param replicas - The present state, with the pending records. Without it, nothing is
    *   rewritten.
    */
-  plan(plan: CommitPlan, replicas?: () => Iterable<ReplicaRecord>): void {
+  plan(plan: CommitPlan, replicas?: ReplicaRecords): void {
     assert(this.#writing === null, 'One group writes the catalog at a time');
     if (this.#pending.length === 0) return;
     if (this.#hasLeftover) plan.operations.push({ kind: 'remove', path: NEW_PATH });
@@ -163,14 +166,13 @@ export class Catalog {
       // In one commit, so that waiting records cannot take the space. The old file's is the next
       // spare.
       plan.operations.push({ kind: 'remove', path: SPARE_PATH });
-      this.#planRewrite(plan, replicas());
+      this.#planDraft(plan, new CatalogDraft(replicas), Infinity);
       plan.operations.push(...spareOperations());
       return;
     }
-    if (replicas && this.#tail + this.#pending.length > this.#rewriteAt) {
-      this.#planRewrite(plan, replicas());
-      return;
-    }
+    if (replicas && this.#tail + this.#pending.length > this.#rewriteAt)
+      this.#draft ??= new CatalogDraft(replicas);
+    if (this.#draft && this.#planDraft(plan, this.#draft, DRAFT_SLICE_BYTES)) return;
     this.#planAppend(plan, 'records');
     plan.sync(CATALOG_PATH);
   }
@@ -207,26 +209,30 @@ export class Catalog {
     this.#writing = { records, tail, crc, fileBytes, kind, doneCount: operations.length };
   }
 
-  /** Replaces the file with one that only has the present state. */
-  #planRewrite({ operations }: CommitPlan, replicas: Iterable<ReplicaRecord>): void {
-    const writer = encodeCatalog(replicas);
-    const fileBytes = Math.ceil(writer.length / GROWTH_BYTES) * GROWTH_BYTES;
-    const bytes = new Uint8Array(fileBytes);
-    bytes.set(writer.view());
-    const crc = crc32c(writer.view());
+  /** Writes a slice of a new file. Returns whether that is the last, and replaces the old one. */
+  #planDraft(plan: CommitPlan, draft: CatalogDraft, sliceBytes: number): boolean {
+    const { operations } = plan;
+    const position = draft.length;
+    if (position === 0) operations.push({ kind: 'create', path: NEW_PATH });
+    const write = writeOf(NEW_PATH, draft.takeSlice(sliceBytes), position);
+    if (!draft.isComplete) {
+      plan.write(write); // its sync keeps the last one short
+      return false;
+    }
+    const { length: tail, crc } = draft;
+    const fileBytes = Math.ceil(tail / GROWTH_BYTES) * GROWTH_BYTES;
     operations.push(
-      ...this.#witness.announceCatalog([this.#synced, { length: writer.length, crc }]),
+      ...this.#witness.announceCatalog([this.#synced, { length: tail, crc }]),
+      { ...write, parts: [...write.parts, new Uint8Array(fileBytes - tail)] },
+      { kind: 'sync', path: NEW_PATH },
+      { kind: 'rename', path: NEW_PATH, to: CATALOG_PATH },
+      { kind: 'syncDirectory', path: STORAGE_DIRECTORY },
     );
-    operations.push(...replacementOf(CATALOG_PATH, NEW_PATH, bytes));
+    this.#draft = null;
     const records = this.#takePending();
-    this.#writing = {
-      records,
-      tail: writer.length,
-      crc,
-      fileBytes,
-      kind: 'rewrite',
-      doneCount: operations.length,
-    };
+    const doneCount = operations.length;
+    this.#writing = { records, tail, crc, fileBytes, kind: 'rewrite', doneCount };
+    return true;
   }
 
   /** The group has succeeded. */
@@ -250,12 +256,13 @@ export class Catalog {
   onAborted(doneCount: number): void {
     const writing = this.#writing;
     if (!writing) return;
-    if (writing.kind === 'rewrite') {
-      if (doneCount >= writing.doneCount) {
-        this.onCommitted(true); // it has syncs of its own
-        return;
-      }
+    if (writing.kind === 'rewrite' && doneCount >= writing.doneCount) {
+      this.onCommitted(true); // it has syncs of its own
+      return;
+    }
+    if (writing.kind === 'rewrite' || this.#draft) {
       // Fences and deletions may still fit into the present file.
+      this.#draft = null;
       this.#hasLeftover = true;
       this.#rewriteAt = this.#tail + writing.records.length + REWRITE_BYTES_MIN;
     } else this.#needsSpare = this.#keepsSpare && writing.fileBytes > this.#fileBytes;
@@ -321,28 +328,11 @@ export class Catalog {
   }
 }
 
-/** The content of a new file with these replicas. */
-export function encodeCatalog(replicas: Iterable<ReplicaRecord>): ByteWriter {
-  const writer = new ByteWriter(64 * KIB);
-  for (const replica of replicas) writeReplica(writer, replica);
-  // The last record says that all before it is durable, which is true once the new name is.
-  writeCatalogRecord(writer, { kind: 'MARK', segmentId: 0 }, writer.length);
-  return writer;
-}
-
 function spareOperations(): DiskOperation[] {
   return [
     { kind: 'create', path: SPARE_PATH },
     { ...writeOf(SPARE_PATH, new Uint8Array(SPARE_BYTES), 0), mayLackSpace: true },
   ];
-}
-
-function writeReplica(writer: ByteWriter, replica: ReplicaRecord): void {
-  const { segmentId } = replica;
-  writeCatalogRecord(writer, { kind: 'CREATE', segmentId, replica }, 0);
-  for (const block of replica.blocks) {
-    writeCatalogRecord(writer, { kind: 'ALLOCATE', segmentId, block }, 0);
-  }
 }
 
 function applyRecord(state: CatalogState, record: CatalogRecord): void {

@@ -15,6 +15,7 @@ import { ArenaSet } from './arenaSet.ts';
 import { BlockAllocator, claimBlocks } from './blockAllocator.ts';
 import { beginBoot, BootedDisk, type Boot } from './boot.ts';
 import { Catalog, type CatalogState } from './catalog.ts';
+import type { ReplicaRecords } from './catalogDraft.ts';
 import { DAMAGE_EVENT } from './damage.ts';
 import type { OpenStorageOptions } from './engineOptions.ts';
 import { FreeSpace } from './freeSpace.ts';
@@ -131,9 +132,12 @@ export class Engine implements StorageEngine {
     const ageMsMax = queue instanceof InlineQueue || options.sharedDisk ? 0 : SPACE_AGE_MS_MAX;
     const space = new FreeSpace({ queue, clock, ageMsMax, onFailure });
     this.#space = space;
-    const arenas = new ArenaSet(disk, space, options.sharedDisk);
+    const arenas = new ArenaSet({ disk, queue, space, shared: options.sharedDisk });
     const allocator = new BlockAllocator(arenas, claimBlocks(arenas, state));
-    const replicaRecords = (): Iterable<ReplicaRecord> => this.#records();
+    const replicaRecords: ReplicaRecords = {
+      ids: () => this.#replicas.keys(),
+      get: (id) => assertDefined(this.#replicas.get(id), 'A deleted replica is not copied').record,
+    };
     this.#journalFile = new JournalFile({
       ...options,
       queue,
@@ -478,10 +482,6 @@ export class Engine implements StorageEngine {
     }
     await otherWrites;
     this.#lock.release();
-  }
-
-  *#records(): Iterable<ReplicaRecord> {
-    for (const replica of this.#replicas.values()) yield replica.record;
   }
 
   #onHealthChange(health: DiskHealth): void {

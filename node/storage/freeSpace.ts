@@ -17,10 +17,21 @@ export interface FreeSpaceOptions {
   readonly onFailure: (error: unknown) => void;
 }
 
+interface FileSpace {
+  readonly fullBytes: number;
+  readonly takenBytes: number;
+}
+
+function growthOf({ fullBytes, takenBytes }: FileSpace): number {
+  return Math.max(0, fullBytes - takenBytes);
+}
+
 export class FreeSpace {
   readonly #options: FreeSpaceOptions;
   #freeBytes = 0;
-  readonly #takenBytes = new Map<string, number>();
+  /** What each file will take once it is filled, and what it takes now. */
+  readonly #files = new Map<string, FileSpace>();
+  #promisedBytes = 0;
   /** The files that were written since they were measured. */
   readonly #written = new Set<string>();
   /** When the next measurement is due; never while one is in flight, or after the end. */
@@ -36,8 +47,19 @@ export class FreeSpace {
     return this.#freeBytes;
   }
 
-  takenBytesOf(path: string): number {
-    return this.#takenBytes.get(path) ?? 0;
+  /**
+   * What the files still grow by when all their blocks are filled. That includes the unwritten ends
+   * of blocks, or their next owners would use up the ballast.
+   */
+  get promisedBytes(): number {
+    return this.#promisedBytes;
+  }
+
+  noteFile(path: string, change: Partial<FileSpace>): void {
+    const before = this.#files.get(path) ?? { fullBytes: 0, takenBytes: 0 };
+    const after = { ...before, ...change };
+    this.#files.set(path, after);
+    this.#promisedBytes += growthOf(after) - growthOf(before);
   }
 
   /** A write of the file is in the queue, or done. */
@@ -48,7 +70,8 @@ export class FreeSpace {
   /** Takes the results of a measurement. The first one is made while the disk is opened. */
   adopt({ paths, takenBytes = [], freeBytes = 0 }: Omit<MeasureOperation, 'kind'>): void {
     this.#freeBytes = freeBytes;
-    for (const [index, path] of paths.entries()) this.#takenBytes.set(path, takenBytes[index] ?? 0);
+    for (const [index, path] of paths.entries())
+      this.noteFile(path, { takenBytes: takenBytes[index] ?? 0 });
     this.#dueMs = this.#options.clock.monotonicMs() + this.#options.ageMsMax;
   }
 

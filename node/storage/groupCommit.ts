@@ -15,11 +15,11 @@ import { messageOf, WalrusError } from '../../base/errors.ts';
 import { hasCapacityFor } from '../../base/scheduling/queueCapacity.ts';
 import { KIB, MIB } from '../../base/units.ts';
 import { CATALOG_PATH, type Catalog } from './catalog.ts';
+import type { ReplicaRecords } from './catalogDraft.ts';
 import type { CommitMember } from './commitMember.ts';
 import { CommitPlan, type CommitTask } from './commitPlan.ts';
 import { DueMarks, MARK_DELAY_MS } from './dueMarks.ts';
 import type { Journal } from './journal.ts';
-import type { ReplicaRecord } from './replicaRecord.ts';
 import { SyncTimes } from './syncTimes.ts';
 import type { DiskHealth } from './types.ts';
 
@@ -53,7 +53,7 @@ export interface GroupCommitOptions {
   /** 'none' reports written data as durable, for data that may be lost. */
   readonly sync: 'always' | 'none';
   /** All replicas, for a rewritten catalog. */
-  readonly replicaRecords: () => Iterable<ReplicaRecord>;
+  readonly replicaRecords: ReplicaRecords;
 }
 
 interface Group {

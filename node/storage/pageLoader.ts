@@ -33,9 +33,12 @@ interface Load extends PromiseWithResolvers<undefined> {
   endUnit: number;
 }
 
+/** Null if they cannot be read, and undefined if that says nothing about the disk. */
+type SeekBytes = Uint8Array | null | undefined;
+
 interface SeekRead {
   readonly range: ByteRange;
-  readonly resolve: (bytes: Uint8Array | null) => void;
+  readonly resolve: (bytes: SeekBytes) => void;
 }
 
 export class PageLoader {
@@ -110,6 +113,7 @@ export class PageLoader {
     this.#seekCount += 1;
     for (let range = first; ;) {
       const bytes = await this.#read(range);
+      if (bytes === undefined) break; // the reader tries again
       const step = seek.next(bytes);
       if (step.done === true) break;
       range = step.value;
@@ -117,7 +121,7 @@ export class PageLoader {
     this.#seekCount -= 1;
   }
 
-  #read(range: ByteRange): Promise<Uint8Array | null> {
+  #read(range: ByteRange): Promise<SeekBytes> {
     return new Promise((resolve) => {
       this.#seekReads.push({ range, resolve });
       this.#startLoads();
@@ -131,7 +135,8 @@ export class PageLoader {
     if (this.#isStopped) return;
     this.#runningCount -= 1;
     this.#arenas.held.patch(bytes, address);
-    resolve(error === null ? bytes : null);
+    if (error === null) resolve(bytes);
+    else resolve(error.code === 'DISK_FAILED' ? null : undefined);
     this.#startLoads();
   }
 
@@ -195,7 +200,7 @@ export class PageLoader {
     const bytes = this.#scratch.subarray(0, sizeBytes);
     const address = firstUnit * UNIT_BYTES;
     const error = await this.#arenas.readAside(bytes, address);
-    if (error !== null) await this.#findUnreadable(bytes, address);
+    if (error?.code === 'DISK_FAILED') await this.#findUnreadable(bytes, address);
     if (this.#isStopped) return; // a reader must not continue on closed files
     this.#runningCount -= 1;
     this.#loadedBytes += sizeBytes;
@@ -212,7 +217,7 @@ export class PageLoader {
   async #findUnreadable(bytes: Uint8Array, address: number): Promise<void> {
     for (let at = 0; at < bytes.length && !this.#isStopped; at += PAGE_BYTES) {
       const error = await this.#arenas.readAside(bytes.subarray(0, PAGE_BYTES), address + at);
-      if (error !== null) this.#arenas.unreadable.add(address + at, error);
+      if (error?.code === 'DISK_FAILED') this.#arenas.unreadable.add(address + at, error);
     }
   }
 }

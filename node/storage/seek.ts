@@ -20,7 +20,9 @@ export function runSeek<Result>(
   while (step.done !== true) {
     const { address, end } = step.value;
     const bytes = new Uint8Array(end - address);
-    step = seek.next(failureOf(() => arenas.read(bytes, address)) ? null : bytes);
+    const error = failureOf(() => arenas.read(bytes, address));
+    if (error && error.code !== 'DISK_FAILED') throw error;
+    step = seek.next(error ? null : bytes);
   }
   return step.value;
 }

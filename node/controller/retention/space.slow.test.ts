@@ -44,7 +44,7 @@ const BUGS: TrialBugs = {
   },
   SmallBlocksNotFree: {
     file: 'node/storage/blockAllocator.ts',
-    find: 'length * blockBytes(blockClass)',
+    find: 'count * blockBytes(blockClass)',
     replace: '0',
     trial: 'small',
   },

@@ -219,8 +219,8 @@ export const WRITE_PATH_BUGS: readonly PlantedBug[] = [
         replace: '',
       },
       {
-        file: 'node/storage/engine.ts', // the sync of names at the start, which covers the first file
-        find: 'this.#disk.syncDirectory(STORAGE_DIRECTORY);',
+        file: 'node/storage/storageStart.ts', // the sync of names at the start, which covers the first file
+        find: 'disk.syncDirectory(STORAGE_DIRECTORY);',
         replace: '',
       },
     ],

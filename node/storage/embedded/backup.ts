@@ -5,7 +5,8 @@
  */
 import type { Disk, DiskFile } from '../../../base/system/disk.ts';
 import { BLOCK_DATA_START, encodeMark, MARK_START } from '../blockHeader.ts';
-import { CATALOG_PATH, encodeCatalog } from '../catalog.ts';
+import { CATALOG_PATH } from '../catalog.ts';
+import { encodeCatalog } from '../catalogDraft.ts';
 import type { Engine } from '../engine.ts';
 import {
   ARENA_BYTES,

@@ -11,7 +11,11 @@ export function openArenas(disk: Disk): ArenaSet {
     throw error;
   };
   const queue = new InlineQueue(disk, clock);
-  const arenas = new ArenaSet(disk, new FreeSpace({ queue, clock, ageMsMax: 0, onFailure }));
+  const arenas = new ArenaSet({
+    disk,
+    queue,
+    space: new FreeSpace({ queue, clock, ageMsMax: 0, onFailure }),
+  });
   arenas.measureAll();
   return arenas;
 }
