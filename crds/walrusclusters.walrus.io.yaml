@@ -1089,6 +1089,17 @@ spec:
                             1048576.0, 'KiB': 1024.0, 'B': 1.0}[self.find('[A-Za-z]*$')]].all(v, v >= 0.0 && v <=
                             1099511627776.0)"
                           message: must be a size in 0..1024GiB (units KiB, MiB, GiB)
+                    scrubPeriod:
+                      type: string
+                      maxLength: 16
+                      description: "How often every replica should be verified. The scrub exceeds `scrubBytesPerSecond` as far as that takes,
+                        while it waits for the disk less than a quarter of the time. 0 keeps it at that rate, and is the
+                        default if the rate is set. From 0 to 365d. Default: 7d."
+                      x-kubernetes-validations:
+                        - rule: "self.matches('^[0-9]+(d|h|m|s|ms)$') && [double(self.find('^[0-9]+')) * {'': 1.0, 'd': 86400000.0, 'h':
+                            3600000.0, 'm': 60000.0, 's': 1000.0, 'ms': 1.0}[self.find('[A-Za-z]*$')]].all(v, v >= 0.0
+                            && v <= 31536000000.0)"
+                          message: must be a time in 0..365d (units ms, s, m, h, d)
                     compactionInterval:
                       type: string
                       maxLength: 16

@@ -397,7 +397,10 @@ export class WalrusNode {
       onRefused: (error) => this.#refused(error),
     });
     raft.onChange(() => session.followLeader());
+    const bounds = new ReachedBounds(clock, rpc);
     const space = new DiskSpace({
+      bounds,
+      heapBytes: world.heapBytes,
       clock,
       logger,
       self,
@@ -432,7 +435,6 @@ export class WalrusNode {
       },
     });
     const starvation = this.#starvation;
-    const bounds = new ReachedBounds(clock, rpc);
     const health = new Health({
       ...world,
       bounds,

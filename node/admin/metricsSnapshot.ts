@@ -57,6 +57,7 @@ export async function snapshotOf({
       secondsUntilFull: space.secondsUntilFull(),
       pendingBytes: storage.pendingBytes,
     },
+    scrubAgeMs: parts.scrub.oldestCheckAgeMs,
     tiering: parts.tiering.metrics,
     compaction: parts.cleaner.backlog,
     connections: { ...counts, peer: transport.connectionCount(), http: httpConnectionCount },

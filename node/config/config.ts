@@ -89,6 +89,9 @@ function deriveDefaults(
     if (sources[larger] === 'default')
       values[larger] = Math.max(Number(values[larger]), Number(values[smaller]));
   }
+  // A rate that somebody has chosen stays a cap.
+  if (sources.scrubPeriod === 'default' && sources.scrubBytesPerSecond !== 'default')
+    values.scrubPeriod = 0;
   if (sources.raftHeartbeatTicks === 'default') {
     const most = Math.floor(Number(values.raftElectionTicks) / ELECTION_HEARTBEATS_MIN);
     values.raftHeartbeatTicks = Math.min(Number(values.raftHeartbeatTicks), most);

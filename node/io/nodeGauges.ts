@@ -108,6 +108,11 @@ const GAUGES: readonly GaugeSpec[] = [
     read: ({ disk }) => disk.pendingBytes,
   },
   {
+    name: 'walrus_scrub_oldest_check_age_seconds',
+    help: 'Time since the scrub verified the replica that has waited longest, or since its first pass began, missing while it is off',
+    read: ({ scrubAgeMs = null }) => scrubAgeMs && scrubAgeMs / 1000,
+  },
+  {
     name: 'walrus_compaction_backlog_bytes',
     help: 'Uncompacted bytes of the partitions that are due for compaction on this node',
     read: ({ compaction }) => compaction.sizeBytes,

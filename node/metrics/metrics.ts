@@ -167,6 +167,8 @@ export interface MetricsSnapshot {
     /** Accepted and not yet durable. */
     readonly pendingBytes: number;
   };
+  /** Since the oldest check of a sealed replica; null without a scrub. */
+  readonly scrubAgeMs?: number | null;
   readonly compaction: CompactionBacklog;
   readonly connections: Readonly<Record<Protocol, number>>;
   readonly eventLoop?: EventLoopStatus | null;

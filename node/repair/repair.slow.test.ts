@@ -6,6 +6,7 @@ import { isWalrusError } from '../../base/errors.ts';
 import { batchSpots, forgeBatch, rotBody, rotHeader } from '../sim/copyRot.ts';
 import type { Machine } from '../sim/simCluster.ts';
 import type { SegmentRecord } from '../state/types.ts';
+import { CHECKPOINT_PATH } from '../storage/checkpoint.ts';
 import { Scenario, values } from '../controller/testing/scenario.ts';
 
 /** A cluster whose first segment, of ten records, is sealed and whole on three nodes. */
@@ -63,14 +64,14 @@ describe('a damaged replica of a sealed segment', () => {
   test('is found at a start, shown by every node, and rebuilt', async () => {
     const { scenario, segment } = await withSealed();
     const [victim, ...others] = membersOf(scenario, segment);
-    const spot = batchSpots(victim!, segment.segmentId)[4]!;
+    const spot = batchSpots(victim!, segment.segmentId)[9]!; // the last, which its summary names
     scenario.cluster.kill(victim!);
     rotHeader(victim!, spot);
     scenario.cluster.start(victim!);
     await scenario.cluster.runUntil(() => victim!.parts !== null, 5000);
     // Nobody can help it: it waits, and says so.
     for (const other of others) scenario.cluster.network.cut(other.address, victim!.address);
-    expect(victim!.parts!.host.replica(segment.segmentId)?.damage?.message).toContain('offset 4');
+    expect(victim!.parts!.host.replica(segment.segmentId)?.damage?.message).toContain('offset 9');
     scenario.cluster.network.heal();
     await untilRepaired(scenario, segment);
   });
@@ -178,7 +179,8 @@ describe('a damaged replica of an open segment', () => {
     await scenario.write(1);
   });
 
-  test('is no evidence: a recovery waits for the other members', async () => {
+  // Without a checkpoint, the start finds the damage. With one, the recovery's copy does.
+  test.each([2, 18])('with tail %i is no evidence: a recovery waits for the others', async (tail) => {
     const scenario = await Scenario.start({});
     await scenario.write(15);
     await scenario.cluster.run(500);
@@ -191,10 +193,11 @@ describe('a damaged replica of an open segment', () => {
     scenario.cluster.kill(victim);
     scenario.cluster.kill(leader);
     rotHeader(victim, spot);
+    if (tail === 2) victim.disk.remove(CHECKPOINT_PATH);
     scenario.cluster.network.heal();
     scenario.cluster.start(victim);
     await scenario.cluster.run(6000);
-    expect(victim.parts!.host.replica(segment.segmentId)?.tail).toBe(2);
+    expect(victim.parts!.host.replica(segment.segmentId)?.tail).toBe(tail);
     expect(scenario.segment()).toMatchObject({ segmentId: segment.segmentId, state: 'RECOVERING' });
     scenario.cluster.start(leader);
     await scenario.write(1);
@@ -228,4 +231,39 @@ test('a starting node does not bring back a replica that only its old metadata h
   repair.start(); // as after the installation of a snapshot
   await cluster.run(20_000);
   expect([machine.isServing, host.replica(segment.segmentId)?.tail]).toEqual([false, undefined]);
+});
+
+test('the scrub continues after a restart, and keeps the age of its oldest check', async () => {
+  const scenario = await Scenario.start({ nodeCount: 3, maxSegmentEntries: 2 });
+  await scenario.write(40);
+  const { cluster } = scenario;
+  const machine = cluster.machines[0]!;
+  const checkedIds = (): number[] => {
+    const { host } = machine.parts!;
+    const ids: number[] = [];
+    for (const replica of machine.parts!.storage.replicas()) {
+      const scrub = replica.scrub.bind(replica);
+      host.replica(replica.segmentId)!.scrub = (...piece) => (
+        ids.push(replica.segmentId),
+        scrub(...piece)
+      );
+    }
+    return ids;
+  };
+  const { passCount } = machine.parts!.scrub;
+  await cluster.runUntil(() => machine.parts!.scrub.passCount > passCount, 5000);
+  const before = checkedIds();
+  await cluster.runUntil(() => before.length > 0, 5000);
+  machine.parts!.scrub.stop();
+  const ageMs = (): number => machine.parts!.scrub.oldestCheckAgeMs ?? -1;
+  await cluster.run(3000);
+  cluster.kill(machine);
+  cluster.start(machine);
+  await cluster.runUntil(() => machine.parts !== null, 5000);
+  const after = checkedIds();
+  await cluster.runUntil(() => after.length > 0, 10_000);
+  expect(after[0]).toBeGreaterThan(before.at(-1)!);
+  expect(ageMs()).toBeGreaterThan(3000);
+  await cluster.run(3000);
+  expect(ageMs()).toBeLessThan(1500);
 });

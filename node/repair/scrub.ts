@@ -2,34 +2,28 @@
  * The scrub reads this disk's replicas of sealed segments in the background, at a low rate, and
  * verifies every checksum. So damage is found while other replicas are intact, not when a reader
  * needs the last one. The storage records it like any other damage, and repair.ts repairs it. The
- * scrub owns no data, and has one timer at rest.
+ * scrub stores only its progress, and has one timer at rest.
  */
 import type { Clock, Timer } from '../../base/system/clock.ts';
 import { isWalrusError } from '../../base/errors.ts';
-import { between } from '../../base/system/random.ts';
-import type { Random } from '../../base/system/random.ts';
 import type { Offset, SegmentId } from '../../base/units.ts';
 import type { Metrics } from '../metrics/metrics.ts';
 import type { ReplicaHost } from '../replication/replicaHost.ts';
 import { Loading } from '../storage/deviceReads.ts';
+import type { StorageEngine } from '../storage/types.ts';
 import { isMember } from '../state/queries.ts';
 import type { MetadataService } from '../metadata/types.ts';
 import { PIECE_BYTES, checkPiece } from './copyCheck.ts';
+import { ScrubProgress } from './scrubProgress.ts';
+import { scrubRestMs, type ScrubSettings } from './scrubRate.ts';
 
-/** The shortest pause between two pieces, however small they are. */
-const REST_MS_MIN = 1;
-
-export interface ScrubSettings {
-  /** The pause between two passes over all replicas. */
-  readonly intervalMs: number;
-  /** Bytes that a pass reads per second; 0: no scrub. */
-  readonly bytesPerSecond: number;
-}
+/** A restart repeats about this much, and the replica that was being checked. */
+const SAVE_INTERVAL_MS = 60_000;
 
 export interface ScrubOptions {
   readonly diskId: string;
   readonly clock: Clock;
-  readonly random: Random;
+  readonly storage: Pick<StorageEngine, 'usage' | 'scrubFile'>;
   readonly metadata: MetadataService;
   readonly host: ReplicaHost;
   readonly metrics: Metrics;
@@ -44,54 +38,73 @@ export class Scrub {
   /** Where the next piece of the first segment in the queue begins; null at its base. */
   #at: Offset | null = null;
   #timer: Timer | null = null;
+  readonly #progress: ScrubProgress;
+  #savedMs = -Infinity;
 
   constructor(options: ScrubOptions) {
     this.#options = options;
+    this.#progress = ScrubProgress.decode(options.storage.scrubFile.found);
   }
 
-  /** Begins the first pass; called once the node is registered. */
+  /** Begins or continues a pass; called once the node is registered. */
   start(): void {
     if (this.#options.settings.bytesPerSecond > 0) this.#beginPass();
   }
 
   stop(): void {
-    this.#timer?.cancel();
+    if (this.#timer === null) return;
+    this.#save();
+    this.#timer.cancel();
     this.#timer = null;
   }
 
-  /** Begins at a random replica, so that a node that restarts often still reaches all of them. */
+  /** How long ago the replica that has waited longest was checked; null without a scrub. */
+  get oldestCheckAgeMs(): number | null {
+    const atMs = this.#timer && this.#progress.oldestCheckMs;
+    return atMs === null ? null : Math.max(0, this.#options.clock.wallMs() - atMs);
+  }
+
+  /** Continues where the last process stopped. */
   #beginPass(): void {
-    const { metadata, diskId, random } = this.#options;
+    const { metadata, diskId, clock } = this.#options;
+    const { nextId } = this.#progress;
     const ids = [...(metadata.state.segmentsByDisk.get(diskId) ?? [])];
-    const first = ids.length === 0 ? 0 : between(random, 0, ids.length - 1);
-    this.#queue = [...ids.slice(first), ...ids.slice(0, first)].reverse();
+    this.#queue = ids.filter((id) => id >= nextId).sort((a, b) => b - a);
     this.#at = null;
-    this.#scheduleNextStep(0);
+    this.#progress.advance(nextId, clock.wallMs());
+    this.#scheduleNextStep({ bytes: 0, elapsedMs: 0 });
   }
 
-  #scheduleNextStep(bytes: number): void {
-    const { clock, settings } = this.#options;
-    const restMs = Math.max(REST_MS_MIN, (bytes / settings.bytesPerSecond) * 1000);
-    this.#timer = clock.setTimer(restMs, () => this.#step());
+  #scheduleNextStep(piece: { readonly bytes: number; readonly elapsedMs: number }): void {
+    const { clock, settings, storage } = this.#options;
+    const restMs = scrubRestMs(settings, storage.usage().usedBytes, piece);
+    this.#timer = clock.setTimer(restMs, () => this.#step(clock.monotonicMs()));
   }
 
-  #step(): void {
+  #step(beganMs: number): void {
+    const { clock, settings, host, metrics } = this.#options;
     const segmentId = this.#queue.at(-1);
     if (segmentId === undefined) {
       this.passCount += 1;
-      const { clock, settings } = this.#options;
+      this.#progress.endPass();
+      this.#save();
       this.#timer = clock.setTimer(settings.intervalMs, () => this.#beginPass());
       return;
     }
-    const bytes = this.#options.host.deviceReads.attempt(() => this.#verify(segmentId));
+    const bytes = host.deviceReads.attempt(() => this.#verify(segmentId));
     if (bytes instanceof Loading) {
       void bytes.done.then(() => {
-        if (this.#timer !== null) this.#step();
+        if (this.#timer !== null) this.#step(beganMs);
       });
       return;
     }
-    this.#options.metrics.scrubbed(bytes);
-    this.#scheduleNextStep(bytes);
+    metrics.scrubbed(bytes);
+    this.#scheduleNextStep({ bytes, elapsedMs: clock.monotonicMs() - beganMs });
+  }
+
+  #save(): void {
+    this.#savedMs = this.#options.clock.monotonicMs();
+    this.#options.storage.scrubFile.save(this.#progress.encode());
   }
 
   /** Verifies the next piece; returns how many bytes were read. */
@@ -118,7 +131,10 @@ export class Scrub {
   }
 
   #nextCopy(): void {
-    this.#queue.pop();
+    const { clock } = this.#options;
+    const doneId = this.#queue.pop() ?? 0;
     this.#at = null;
+    this.#progress.advance(doneId + 1, clock.wallMs());
+    if (clock.monotonicMs() - this.#savedMs >= SAVE_INTERVAL_MS) this.#save();
   }
 }

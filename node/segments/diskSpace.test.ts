@@ -4,11 +4,20 @@ import { GIB, MIB } from '../../base/units.ts';
 import { Scenario } from '../controller/testing/scenario.ts';
 import type { Machine } from '../sim/simCluster.ts';
 import { CRASH_ONLY } from '../sim/simDisk.ts';
-import { DiskSpace, marksFor, nextLevel, usageText } from './diskSpace.ts';
+import { DiskSpace, marksFor, nextLevel, sizeBoundsNear, usageText } from './diskSpace.ts';
 import type { DiskSpaceOptions, SpaceLevel } from './diskSpace.ts';
 import { FillForecast, SAMPLE_COUNT_MAX, SAMPLE_MS } from './fillForecast.ts';
 
 const BY_DEFAULT = { lowBytes: 0, fullBytes: 0 };
+
+test.each([
+  [4, 512, []],
+  [7, 512, ['DiskMemory']],
+  [12, 4096, []],
+  [13, 4096, ['DiskSize']],
+])('%d TiB with a heap of %d MiB are near these limits: %j', (stored, heap, names) => {
+  expect(sizeBoundsNear(stored * 1024 * GIB, heap * MIB)).toEqual(names);
+});
 
 describe('marksFor()', () => {
   test.each([

@@ -9,13 +9,14 @@ import { WalrusError, isWalrusError } from '../../base/errors.ts';
 import type { Logger } from '../../base/system/log.ts';
 import { GIB, MIB, sizeText } from '../../base/units.ts';
 import type { NodeId } from '../../base/units.ts';
+import type { BoundName } from '../../protocol/admin/doctor/findings/bounds.ts';
+import { LIMIT_WARNING_RATIO } from '../../protocol/admin/limits.ts';
 import type { NodeFacts } from '../../protocol/peer/nodeFacts.ts';
 import type { MetadataService } from '../metadata/types.ts';
-import { replicaBytes } from '../storage/geometry.ts';
+import { ARENA_BYTES, ARENAS_MAX, BALLAST_BYTES, replicaBytes } from '../storage/geometry.ts';
 import type { StorageEngine, StorageUsage } from '../storage/types.ts';
 import { CompactionReserve } from './compactionReserve.ts';
 import { FillForecast } from './fillForecast.ts';
-import { BALLAST_BYTES } from '../storage/geometry.ts';
 
 export type SpaceLevel = NodeFacts['space'];
 
@@ -57,6 +58,18 @@ export function nextLevel(now: SpaceLevel, roomBytes: number, marks: SpaceMarks)
   return isBelow(marks.lowBytes, now !== 'Enough') ? 'Low' : 'Enough';
 }
 
+/** The heap that a start needs for each byte of blocks. It counts as half of the memory limit. */
+const HEAP_PER_STORED_BYTE = (64 * MIB) / (1024 * GIB);
+
+/** The limits of a node's size that a disk is near. */
+export function sizeBoundsNear(usedBytes: number, heapBytes = Infinity): BoundName[] {
+  const isNear = (bytesMax: number): boolean => usedBytes >= LIMIT_WARNING_RATIO * bytesMax;
+  return [
+    ...(isNear(heapBytes / HEAP_PER_STORED_BYTE) ? (['DiskMemory'] as const) : []),
+    ...(isNear(ARENAS_MAX * ARENA_BYTES) ? (['DiskSize'] as const) : []),
+  ];
+}
+
 export interface DiskSpaceOptions {
   readonly self: { readonly nodeId: NodeId };
   readonly clock: Clock;
@@ -64,6 +77,8 @@ export interface DiskSpaceOptions {
   readonly storage: Pick<StorageEngine, 'usage' | 'problem' | 'eachReplica' | 'holdBack'>;
   readonly metadata: Pick<MetadataService, 'state'>;
   readonly marks: SpaceMarks;
+  readonly heapBytes?: number | undefined;
+  readonly bounds?: { note(name: BoundName): void };
 }
 
 export class DiskSpace {
@@ -107,7 +122,9 @@ export class DiskSpace {
     const { clock, storage, marks } = this.#options;
     const usage = storage.usage();
     this.#reserve.update(usage);
-    const { roomBytes } = usage;
+    const { roomBytes, usedBytes } = usage;
+    for (const name of sizeBoundsNear(usedBytes, this.#options.heapBytes))
+      this.#options.bounds?.note(name);
     this.#capacityBytes = usage.allocatedBytes + usage.freeBytes;
     this.#freeBytes = usage.freeBytes;
     const isStuck = isWalrusError(storage.problem, 'DISK_FULL');

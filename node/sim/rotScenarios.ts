@@ -7,6 +7,7 @@ import { assertDefined } from '../../base/assert.ts';
 import { between, chance, pick } from '../../base/system/random.ts';
 import type { SegmentId } from '../../base/units.ts';
 import type { SegmentRecord } from '../state/types.ts';
+import { CHECKPOINT_PATH } from '../storage/checkpoint.ts';
 import { batchSpots, hasBody, rotBody, rotHeader } from './copyRot.ts';
 import type { BatchSpot } from './copyRot.ts';
 import type { Machine } from './simCluster.ts';
@@ -158,6 +159,8 @@ function loseBoth(stage: Stage, { leader, victim, spot }: Rotting): void {
   cluster.kill(victim);
   cluster.kill(leader);
   rotHeader(victim, spot);
+  // Then the start reads the replica, and finds the damage. Otherwise, the recovery does.
+  if (chance(random, 0.7)) victim.disk.remove(CHECKPOINT_PATH);
   cluster.network.heal();
   stage.later(between(random, 1, 50), () => start(stage, victim));
   stage.later(between(random, DOWN_MS_MAX / 2, DOWN_MS_MAX), () => start(stage, leader));

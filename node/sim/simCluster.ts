@@ -20,7 +20,7 @@ import type { RestoreSource } from '../restore/backupSource.ts';
 import type { CompactionSettings } from '../compaction/cleaner.ts';
 import { inlineCompactor } from '../compaction/compactor.ts';
 import type { SpaceMarks } from '../segments/diskSpace.ts';
-import type { ScrubSettings } from '../repair/scrub.ts';
+import type { ScrubSettings } from '../repair/scrubRate.ts';
 import { NO_METRICS } from '../metrics/metrics.ts';
 import type { RaftDriverSettings } from '../raft/driver/options.ts';
 import type { TieringSettings } from '../tiering/settings.ts';

@@ -8,7 +8,7 @@ import type { NodeTiming } from '../config/timing.ts';
 import type { MoveSettings } from '../controller/placement/mover.ts';
 import type { CompactionSettings } from '../compaction/cleaner.ts';
 import type { SpaceMarks } from '../segments/diskSpace.ts';
-import type { ScrubSettings } from '../repair/scrub.ts';
+import type { ScrubSettings } from '../repair/scrubRate.ts';
 import type { RaftDriverSettings } from '../raft/driver/options.ts';
 import type { ClusterConfig } from '../state/types.ts';
 import { journalWithin, type JournalSettings } from '../storage/journal.ts';
@@ -89,7 +89,11 @@ export function nodeOptionsOf(settings: NodeSettings, addresses: NodeAddresses):
     space: { lowBytes: settings.diskLowBytes, fullBytes: settings.diskReserveBytes },
     directWrites: settings.directWrites,
     journal: journalWithin(settings.maxNodeInFlightBytes),
-    scrub: { intervalMs: settings.scrubInterval, bytesPerSecond: settings.scrubBytesPerSecond },
+    scrub: {
+      intervalMs: settings.scrubInterval,
+      bytesPerSecond: settings.scrubBytesPerSecond,
+      periodMs: settings.scrubPeriod,
+    },
     moves: {
       bytesPerSecond: settings.moveBytesPerSecond,
       unevenBytesMin: UNEVEN_BYTES_MIN,

@@ -315,6 +315,11 @@ export class ArenaSet {
     this.#setFrontier(arena, arena.frontierChunks + count);
   }
 
+  /** What further chunks can have, however large the volume is. */
+  get addressableBytes(): number {
+    return (ARENAS_MAX - this.#lost.size) * ARENA_BYTES - this.#chunkCount * CHUNK_BYTES;
+  }
+
   /** As `FreeSpace.promisedBytes`. */
   get promisedBytes(): number {
     return this.#space.promisedBytes;

@@ -32,6 +32,7 @@ import { ReplayPoints } from './replayPoints.ts';
 import { StoredReplica } from './replica.ts';
 import { ReplicaLog } from './replicaLog.ts';
 import type { ReplicaRecord } from './replicaRecord.ts';
+import { ScrubFile } from './scrubFile.ts';
 import { SnapshotFiles } from './snapshotFiles.ts';
 import { NO_RESERVE, checkReserve, withReserve } from './spaceReserve.ts';
 import type { StorageContext } from './storageContext.ts';
@@ -96,6 +97,7 @@ interface OpenedDisk {
 
 /** The storage engine of one disk. */
 export class Engine implements StorageEngine {
+  readonly scrubFile: ScrubFile;
   readonly #boot: BootedDisk;
   readonly #disk: Disk;
   readonly #lock: DiskLock;
@@ -148,6 +150,7 @@ export class Engine implements StorageEngine {
     const journal = new Journal(this.#journalFile, clock);
     const commit = new GroupCommit({ queue, catalog, journal, clock, sync, replicaRecords });
     commit.onHealthChange = (health) => this.#onHealthChange(health);
+    this.scrubFile = new ScrubFile(disk, commit);
     const epoch = { boot: 0, count: 0 };
     const deviceReads = new DeviceReads(disk, arenas, clock, commit.syncTimes);
     this.#context = {
@@ -413,7 +416,10 @@ export class Engine implements StorageEngine {
     const { allocator, arenas } = this.#context;
     const diskFreeBytes = this.#space.freeBytes;
     const freeBytes = Math.max(0, diskFreeBytes - BALLAST_BYTES);
-    const growthBytes = Math.max(0, freeBytes - arenas.promisedBytes);
+    const growthBytes = Math.max(
+      0,
+      Math.min(arenas.addressableBytes, freeBytes - arenas.promisedBytes),
+    );
     const usage = {
       usedBytes: allocator.usedBytes,
       allocatedBytes: arenas.allocatedBytes,

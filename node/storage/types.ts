@@ -11,6 +11,7 @@ import type { BufferSource } from '../../base/binary/bufferPool.ts';
 import type { WalrusError } from '../../base/errors.ts';
 import type { NodeId, Offset, SegmentId } from '../../base/units.ts';
 import type { DeviceReads } from './deviceReads.ts';
+import type { ScrubFile } from './scrubFile.ts';
 import type { Sliced } from '../../base/scheduling/sliced.ts';
 
 /** The identity of this disk. Two superblocks store it (I1, I2). */
@@ -229,6 +230,7 @@ export interface StorageEngine {
   readonly health: DiskHealth;
   /** DISK_FAILED or DISK_FULL while accepted data cannot be written; else null. */
   readonly problem: WalrusError | null;
+  readonly scrubFile: Pick<ScrubFile, 'found' | 'save'>;
   /** Lets a reader of old data wait for the disk without blocking the node. */
   readonly deviceReads: Pick<DeviceReads, 'attempt' | 'run'>;
   /**

@@ -120,6 +120,7 @@ export const FIELDS: readonly string[] = [
   'spec.config.maxTimestampAhead',
   'spec.config.diskLowBytes',
   'spec.config.diskReserveBytes',
+  'spec.config.scrubPeriod',
   'spec.config.compactionInterval',
   'spec.config.compactionBytesPerSecond',
   'spec.config.compactionMemoryBytes',

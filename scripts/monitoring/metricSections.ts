@@ -31,7 +31,7 @@ export const METRIC_SECTIONS: readonly MetricSection[] = [
   { title: 'Disks', names: /^walrus_(disk|sync|direct)_/ },
   {
     title: 'Segments, retention and compaction',
-    names: /^walrus_(led|replicas|segment|moved|scrubbed|retention|compaction)/,
+    names: /^walrus_(led|replicas|segment|moved|scrub|retention|compaction)/,
   },
   {
     title: 'Tiered storage and backups',

@@ -16,14 +16,25 @@ export const MAINTENANCE = {
     min: SECOND,
     max: 365 * DAY,
     description:
-      'The pause between scrubs, which verify the sealed replicas on this disk. The first runs ' +
-      'at startup.',
+      'The pause between scrubs, which verify the sealed replicas on this disk. A node begins ' +
+      'one at startup, or continues the one that was interrupted.',
   }),
   scrubBytesPerSecond: bytes({
     default: 2 * MIB,
     min: 0,
     max: GIB,
-    description: 'The read rate of the scrub. 0 turns it off.',
+    description:
+      'The read rate of the scrub. 0 turns it off. Unless you set it, a large disk is read ' +
+      'faster, to meet `scrubPeriod`.',
+  }),
+  scrubPeriod: duration({
+    default: 7 * DAY,
+    min: 0,
+    max: 365 * DAY,
+    description:
+      'How often every replica should be verified. The scrub exceeds `scrubBytesPerSecond` as ' +
+      'far as that takes, while it waits for the disk less than a quarter of the time. 0 keeps ' +
+      'it at that rate, and is the default if the rate is set.',
   }),
   moveBytesPerSecond: bytes({
     default: 50 * MIB,

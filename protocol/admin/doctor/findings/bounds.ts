@@ -67,7 +67,19 @@ const BOUNDS = {
     why: 'That is normal with Flink. Any other producer should keep its id',
     command: 'walrus transaction list',
   },
-} as const satisfies Record<string, Omit<Finding, 'severity'>>;
+  DiskMemory: {
+    severity: 'warning',
+    what: 'stored over 80% of what the memory allows',
+    why: 'A node needs 128 MiB of memory for each TiB that it stores, or its next start may run out. Raise the memory limit, or add nodes',
+    command: 'walrus node list',
+  },
+  DiskSize: {
+    severity: 'warning',
+    what: 'stored over 80% of the 16 TiB that a node can address',
+    why: 'At that size, its disk counts as full, however large the volume is. Add nodes, or shorten the retention',
+    command: 'walrus node list',
+  },
+} as const satisfies Record<string, Omit<Finding, 'severity'> & Partial<Finding>>;
 
 export type BoundName = keyof typeof BOUNDS;
 
@@ -77,5 +89,5 @@ export const boundsReached: Check = ({ nodes }) =>
   Object.entries(BOUNDS).flatMap(([name, bound]) => {
     const found = nodes.filter(({ reachedBounds }) => reachedBounds?.includes(name) === true);
     const what = `${nodesText(found)} ${bound.what} within the last hour`;
-    return found.length === 0 ? [] : { ...bound, severity: 'notice', what };
+    return found.length === 0 ? [] : { severity: 'notice', ...bound, what };
   });
