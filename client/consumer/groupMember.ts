@@ -136,7 +136,7 @@ export class GroupMember {
     const { pool, metadata } = this.#options.context;
     try {
       const connection = this.#address === null ? pool.any() : pool.to(this.#address);
-      return await connection.side.request(api, request, { timeoutMs, isRepeatable });
+      return await pool.sideOf(connection).request(api, request, { timeoutMs, isRepeatable });
     } catch (error) {
       if (isWalrusError(error) && error.retriable) {
         const { leader } = error.code === 'NOT_LEADER' ? error.details : {};

@@ -41,7 +41,6 @@ import { TokenAuthenticator } from './tokenAuthenticator.ts';
 import { Liveness } from './liveness.ts';
 import type { Watched } from './liveness.ts';
 import type { HeadWatch, RequestOptions } from './requestOptions.ts';
-import { SideConnection } from './sideConnection.ts';
 import { type Timing, Transfers, UPLOAD_BYTES_MIN, restart } from './transfers.ts';
 import { asSpoken, versionProblem } from './versions.ts';
 
@@ -95,8 +94,6 @@ interface Waiting {
 
 export class Connection {
   readonly address: string;
-  /** For requests that must not wait behind this connection's transfers. */
-  readonly side: SideConnection;
   readonly #world: ClientWorld;
   readonly #options: ConnectionOptions;
   readonly #stream: ByteStream;
@@ -117,7 +114,6 @@ export class Connection {
     this.#options = options;
     this.address = options.address;
     this.#liveness = new Liveness(world.clock, options.connectTimeoutMs, this.#watched());
-    this.side = new SideConnection(world.clock, this, () => this.#openSide());
     this.#decoder = new FrameDecoder({
       maxFrameBytes: RESPONSE_BYTES_MAX,
       trustedBytes: USUAL_RESPONSE_BYTES_MAX,
@@ -264,21 +260,6 @@ export class Connection {
     const unsent = this.#unsent;
     this.#unsent = [];
     for (const send of unsent) send();
-  }
-
-  #openSide(): Connection {
-    const { address, clientName, credentials, connectTimeoutMs } = this.#options;
-    const side: Connection = new Connection(this.#world, {
-      address,
-      clientName,
-      credentials,
-      connectTimeoutMs,
-      onOpen: ({ clusterId }) => {
-        if (clusterId !== this.#node?.clusterId) side.close();
-      },
-      onClosed: () => undefined,
-    });
-    return side;
   }
 
   #watched(): Watched {
@@ -480,7 +461,6 @@ export class Connection {
     this.#connectTimer.cancel();
     this.#liveness.stop();
     this.#transfers.stop();
-    this.side.close();
     this.#tokenAuthenticator?.stop();
     this.#decoder.stop();
     this.#stream.destroy();

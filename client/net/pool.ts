@@ -11,6 +11,7 @@ import type { NodeId } from '../../base/units.ts';
 import { APIS } from '../../protocol/client/apis.ts';
 import type { AnyApi, Api } from '../../protocol/client/codec.ts';
 import { Connection, THROTTLED_MS_MAX } from './connection.ts';
+import { SideConnection } from './sideConnection.ts';
 import { lacksToken } from './tokenAuthenticator.ts';
 import type { Credentials } from './credentials.ts';
 import type { ClientWorld } from '../world.ts';
@@ -80,6 +81,7 @@ export class ConnectionPool {
   readonly #world: ClientWorld;
   readonly #options: PoolOptions;
   readonly #nodes = new Map<string, Node>();
+  readonly #sides = new WeakMap<Connection, SideConnection>();
   /** Addresses that `lookUpNames` has not seen yet. */
   readonly #toLookUp: string[] = [];
   #clusterId: string | null = null;
@@ -150,6 +152,28 @@ export class ConnectionPool {
     const isRefused = node.refusedUntilMs > this.#world.clock.monotonicMs();
     if (connection !== null && (isRefused || !connection.isClosed)) return connection;
     return (node.connection = this.#open(address, node));
+  }
+
+  /** For requests that must not wait behind a connection's transfers. It ends with that one. */
+  sideOf(main: Connection): SideConnection {
+    const side =
+      this.#sides.get(main) ??
+      new SideConnection(this.#world.clock, main, () => this.#openSide(main.address));
+    this.#sides.set(main, side);
+    return side;
+  }
+
+  #openSide(address: string): Connection {
+    const { clientName, connectTimeoutMs, credentials } = this.#options;
+    const connection: Connection = new Connection(this.#world, {
+      address,
+      clientName,
+      connectTimeoutMs,
+      credentials,
+      onOpen: ({ clusterId }) => this.#checkCluster(connection, clusterId),
+      onClosed: () => undefined,
+    });
+    return connection;
   }
 
   /**
@@ -353,6 +377,7 @@ export class ConnectionPool {
         this.#checkCluster(connection, clusterId);
       },
       onClosed: ({ code }) => {
+        this.#sides.get(connection)?.close();
         node.isInsecure = code === 'TLS_FAILED';
         // A closed connection answers with the reason.
         if (code === 'AUTHENTICATION_FAILED') {

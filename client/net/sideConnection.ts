@@ -4,31 +4,19 @@
  */
 import type { Clock } from '../../base/system/clock.ts';
 import type { Api } from '../../protocol/client/codec.ts';
+import type { Connection } from './connection.ts';
 
 /** How often a request without a response is checked for being behind a transfer. */
 const CHECK_MS = 500;
 
-/** What this needs of a `Connection`. */
-interface Link {
-  readonly isOpen: boolean;
-  readonly isClosed: boolean;
-  readonly isTransferring: boolean;
-  request<Request, Response>(
-    api: Api<Request, Response>,
-    request: Request,
-    timeoutMs: number,
-  ): Promise<Response>;
-  close(): void;
-}
-
 export class SideConnection {
   readonly #clock: Clock;
-  readonly #main: Link;
-  readonly #open: () => Link;
-  #side: Link | null = null;
+  readonly #main: Connection;
+  readonly #open: () => Connection;
+  #side: Connection | null = null;
 
   /** @param open - Opens another connection to the address of `main`. */
-  constructor(clock: Clock, main: Link, open: () => Link) {
+  constructor(clock: Clock, main: Connection, open: () => Connection) {
     this.#clock = clock;
     this.#main = main;
     this.#open = open;

@@ -35,7 +35,7 @@ export class QueueLink {
       if (api.apiKey !== APIS.Acknowledge.apiKey)
         return await connection.request(api, request, RESPONSE_MS_MAX);
       const options = { timeoutMs: RESPONSE_MS_MAX, isRepeatable: true };
-      return await connection.side.request(api, request, options);
+      return await pool.sideOf(connection).request(api, request, options);
     } catch (error) {
       if (!isWalrusError(error)) throw error;
       this.#address = pool.isClosed ? undefined : pool.besides(connection.address)?.address;

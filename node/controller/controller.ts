@@ -81,7 +81,7 @@ export class Controller {
   readonly #options: ControllerOptions;
   readonly #planner: Planner;
   readonly roller: Roller;
-  readonly #availability: AvailabilityRecorder;
+  readonly #availability = new AvailabilityRecorder();
   readonly #stuckLeader: StuckLeader;
   readonly #sizes: SegmentSizes;
   readonly #capacity: CapacityPoll;
@@ -98,7 +98,6 @@ export class Controller {
     this.#options = options;
     const { clock, rpc, metadata } = options;
     this.sessions = new Sessions(clock, options.starvation, options.health);
-    this.#availability = new AvailabilityRecorder(metadata, this.sessions);
     this.facts = new FactsPoll(clock, rpc);
     this.#census = this.#newCensus();
     this.disks = new DiskRanks(options, this.facts);
@@ -271,7 +270,7 @@ export class Controller {
     const status = this.#options.raft.status();
     for (const { id, hasAnswered } of status.progress) if (hasAnswered) this.sessions.answered(id);
     this.sessions.committed(status.commitIndex);
-    void this.#availability.pass();
+    void this.#availability.pass(this.#options.metadata, this.sessions);
     this.#recoveries.pass(this.#wallMs());
     // These look at every partition, and would take the CPU from those without a leader.
     const mayOptimize = !this.#recoveries.isFailingOver;

@@ -7,24 +7,17 @@ import { type NodeStatus, getStatus } from '../../state/availability.ts';
 import type { Sessions } from './sessions.ts';
 
 export class AvailabilityRecorder {
-  readonly #metadata: MetadataService;
-  readonly #sessions: Sessions;
   #isProposing = false;
 
-  constructor(metadata: MetadataService, sessions: Sessions) {
-    this.#metadata = metadata;
-    this.#sessions = sessions;
-  }
-
   /** Proposes what has changed, one command at a time. */
-  async pass(): Promise<void> {
-    const { state } = this.#metadata;
+  async pass(metadata: MetadataService, sessions: Sessions): Promise<void> {
+    const { state } = metadata;
     if (this.#isProposing || !supports(state, 'recordedAvailability')) return;
-    const draining = this.#sessions.drainingNodeIds();
+    const draining = sessions.drainingNodeIds();
     const statusOf = (id: NodeId): NodeStatus => {
-      if (!this.#sessions.isAlive(id)) return 'Down';
+      if (!sessions.isAlive(id)) return 'Down';
       // After an election, a node counts as alive before it has been heard from.
-      if (this.#sessions.beatOf(id) === null) return getStatus(state.availability, id);
+      if (sessions.beatOf(id) === null) return getStatus(state.availability, id);
       return draining.includes(id) ? 'Draining' : 'Staying';
     };
     const ids = [...state.nodes.keys()];
@@ -32,7 +25,7 @@ export class AvailabilityRecorder {
     const { Draining: drainingIds = [], Down: downIds = [] } = Object.groupBy(ids, statusOf);
     this.#isProposing = true;
     try {
-      await this.#metadata.asLeader()({ type: 'SetAvailability', drainingIds, downIds });
+      await metadata.asLeader()({ type: 'SetAvailability', drainingIds, downIds });
     } catch (error) {
       if (!isWalrusError(error)) throw error; // the next pass, or the next leader, tries again
     } finally {
