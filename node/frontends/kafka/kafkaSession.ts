@@ -38,6 +38,8 @@ const FRAME_BYTES_MAX = 2 ** 31 - 1;
 /** One read can bring thousands of requests. Beyond this many, they take turns with others. */
 const UNPACED_COUNT_MAX = 16;
 const PIPELINED_COST = TURN_COST_MAX / 32;
+/** kafka-python 2 discards a response that it reads together with the close, and then retries. */
+const CLOSE_GAP_MS = 250;
 const NOTHING = new Uint8Array(0);
 
 /** A request from its arrival until its response is written. */
@@ -87,6 +89,9 @@ export class KafkaSession implements StreamHandlers {
   #isStopping = false;
   /** The client has sent a request that would have been lost if it had been dropped. */
   #needsLateReads = false;
+  /** When a Produce request last ended. */
+  #producedMs = -Infinity;
+  #closeTimer: Timer | null = null;
   #onServed: (() => void) | null = null;
 
   constructor(services: Services, stream: ClientStream, principal: Principal) {
@@ -133,6 +138,7 @@ export class KafkaSession implements StreamHandlers {
   }
 
   get isIdle(): boolean {
+    if (this.#closeTimer !== null) return false;
     return this.#servedCount === 0 && (this.#graceTimer === null || this.#isEnding);
   }
 
@@ -229,7 +235,16 @@ export class KafkaSession implements StreamHandlers {
   }
 
   #endIfDone(): void {
-    if (!this.#isEnding || this.#entries.length > 0) return;
+    if (!this.#isEnding || this.#entries.length > 0 || this.#closeTimer !== null) return;
+    const { clock } = this.#services.context;
+    const gapMs = Math.ceil(this.#producedMs + CLOSE_GAP_MS - clock.monotonicMs());
+    if (this.#isStopping && this.#stream.isOpen && gapMs > 0) {
+      this.#closeTimer = clock.setTimer(gapMs, () => {
+        this.#closeTimer = null;
+        this.#endIfDone();
+      });
+      return;
+    }
     this.#stream.end();
     this.#onServed?.();
     this.#onServed = null;
@@ -412,6 +427,7 @@ export class KafkaSession implements StreamHandlers {
       else context.onBug(error);
     }
     release?.();
+    if (served.name === 'Produce') this.#producedMs = context.clock.monotonicMs();
     entry.response = answer;
     entry.reservation = reservation;
     this.#writeReady();

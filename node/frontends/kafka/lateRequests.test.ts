@@ -32,7 +32,7 @@ async function start(first: typeof KAFKAJS) {
   await world.run(2000);
   const server = world.clients.servers.get(world.cluster.machines[0]!)!;
   const countStored = async () => (await world.fetch(name, { node: 1 })).length;
-  return { world, client, send, server, countStored };
+  return { world, name, client, send, server, countStored };
 }
 
 test.each([
@@ -68,4 +68,16 @@ test('a stop waits for a client that has not seen the close, but not for long', 
   await world.run(1000);
   expect(onDrained).toHaveBeenCalled();
   expect(await countStored()).toBe(2);
+});
+
+test('the close keeps its distance from the last acknowledgement', async () => {
+  const { world, name, client, server } = await start({ ...KAFKAJS, epoch: -1 });
+  const topicData = [{ name, partitionData: [{ records: createBatch(-1) }] }];
+  await world.wait(client.call(KAFKA_APIS.Produce, 9, { acks: 1, timeoutMs: 5000, topicData }));
+  const drained = server.drain(10_000);
+  await world.run(100);
+  expect(client.isClosed).toBe(false);
+  await world.wait(drained);
+  await world.run(100);
+  expect(client.isClosed).toBe(true);
 });
