@@ -11,6 +11,7 @@ import { REPLACE_DISK } from '../../base/cluster/diskAdvice.ts';
 import { assert } from '../../base/assert.ts';
 import { ByteReader, ByteWriter } from '../../base/binary/bytes.ts';
 import { crc32c } from '../../base/binary/crc32c.ts';
+import type { Sliced } from '../../base/scheduling/sliced.ts';
 import type { Disk, DiskFile } from '../../base/system/disk.ts';
 import { writeOf, type DiskOperation } from '../../base/system/diskQueue.ts';
 import { runBlocking } from '../../base/system/operationRunner.ts';
@@ -97,16 +98,16 @@ export class Catalog {
    * Opens the catalog. What is returned is durable.
    * @throws {WalrusError} DISK_FAILED when it is damaged or missing
    */
-  static open(
+  static *open(
     disk: Disk,
     witness: CatalogWitness,
-  ): { readonly catalog: Catalog; readonly state: CatalogState } {
+  ): Sliced<{ readonly catalog: Catalog; readonly state: CatalogState }> {
     if (disk.exists(NEW_PATH)) disk.remove(NEW_PATH);
     if (!disk.exists(CATALOG_PATH)) throw damaged('it is missing');
     const file = disk.open(CATALOG_PATH);
     try {
       const catalog = new Catalog(file, witness);
-      return { catalog, state: catalog.#load(file) };
+      return { catalog, state: yield* catalog.#load(file) };
     } finally {
       file.close();
     }
@@ -281,7 +282,7 @@ export class Catalog {
     return bytes;
   }
 
-  #load(file: DiskFile): CatalogState {
+  *#load(file: DiskFile): Sliced<CatalogState> {
     const bytes = this.#readAll(file);
     const state: CatalogState = new Map();
     const reader = new ByteReader(bytes, 'catalog record');
@@ -301,6 +302,7 @@ export class Catalog {
         if (isWalrusError(error, 'UNSUPPORTED_VERSION')) throw error;
         throw damaged(`its record at position ${at} cannot be read: ${messageOf(error)}`, error);
       }
+      if (Math.floor((at + length) / MIB) > Math.floor(at / MIB)) yield;
       at += length;
     }
     const view = new DataView(bytes.buffer);

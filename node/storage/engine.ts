@@ -76,7 +76,7 @@ export function* openStorageInSlices(options: OpenStorageOptions): Sliced<Engine
   try {
     lock = disk.lock(LOCK_PATH);
     const boot = beginBoot(options);
-    const { catalog, state } = Catalog.open(disk, boot.checkpoint);
+    const { catalog, state } = yield* Catalog.open(disk, boot.checkpoint);
     const engine = new Engine(options, { boot, lock, queue, catalog, state });
     yield* engine.start(options, state);
     return engine;
