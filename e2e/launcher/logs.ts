@@ -1,4 +1,6 @@
-/** A serving node writes its log and its audit file in the background, so lines follow responses. */
+/**
+ * A serving node writes its log and its audit file in the background, so lines follow responses.
+ */
 import { retry } from '../../scripts/tools/wait.ts';
 
 const LINES_MS_MAX = 30_000;

@@ -18,8 +18,8 @@ function readText(file: string): string | null {
 }
 
 /**
- * Infinity if there is none. On cgroup v1, Node.js reports the lower of the hard and the soft limit,
- * but the soft one (Docker's `--memory-reservation`) caps nothing.
+ * Infinity if there is none. On cgroup v1, Node.js reports the lower of the hard and the soft
+ * limit, but the soft one (Docker's `--memory-reservation`) caps nothing.
  */
 export function memoryLimitBytes(
   reportedBytes = process.constrainedMemory(),

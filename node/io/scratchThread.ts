@@ -1,6 +1,7 @@
 /**
  * A thread that reads and writes one temporary file through shared memory, in the order of the
- * calls. Unlike one of libuv's pool, which DNS, TLS and compression need, it may hang with the disk.
+ * calls. Unlike one of libuv's pool, which DNS, TLS and compression need, it may hang with the
+ * disk.
  */
 import { Worker } from 'node:worker_threads';
 import { withoutPreloads } from './threadOptions.ts';
