@@ -83,6 +83,8 @@ test.each([
 
 test('a restart pauses balancing, and a new metadata leader measures first', async () => {
   const hot = await start();
+  writers.getRate = (partition) => (hot.includes(partition) ? 4 : 0);
+  writers.simulateEventLoops();
   await cluster.run(30_000);
   cluster.kill(cluster.machines[2]!);
   await startNodes(3);

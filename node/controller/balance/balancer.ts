@@ -31,6 +31,7 @@ import {
   viewPartitions,
 } from './openPartitions.ts';
 import { Pauses } from './pauses.ts';
+import { STRAINED_PERCENT } from './pressure.ts';
 
 export const ROUND_INTERVAL_MS = 1000;
 /** A round may look at every open segment, so with many of them it is rarer. */
@@ -42,7 +43,6 @@ const SHOWN_MOVES_MAX = 100;
 const HISTORY_DELAY_MS = 45_000;
 /** A busier event loop has no capacity to spare for history. */
 const SPARE_PERCENT_MAX = 70;
-const STRAINED_PERCENT = 50;
 
 export type BalanceMode = 'load' | 'count' | 'off';
 
@@ -162,6 +162,7 @@ export class Balancer {
       loaded: usesLoad ? listLoaded(metadata, history) : [],
       fixedLoads: history.fixedLoads,
       isStrained: this.#isStrained,
+      pressuredIds: this.#poll.pressure.pressuredIds,
       saturatedIds: this.#listBusy(SATURATED_PERCENT),
       ...viewPartitions({ metadata, nodes, history, hasKafkaWriters }),
     };

@@ -11,6 +11,7 @@ import type { Candidate } from '../placement/placement.ts';
 import { LoadHistory } from './loadHistory.ts';
 import type { NodeReport } from './loadHistory.ts';
 import { findSegment, toLayout } from './openPartitions.ts';
+import { Pressure } from './pressure.ts';
 
 export const SAMPLE_INTERVAL_MS = 5000;
 const REQUEST_TIMEOUT_MS = 4000;
@@ -26,6 +27,7 @@ export interface LoadPollOptions {
 
 export class LoadPoll {
   readonly history = new LoadHistory();
+  readonly pressure = new Pressure();
   readonly #options: LoadPollOptions;
   #nextMs: number;
 
@@ -61,6 +63,8 @@ export class LoadPoll {
       });
     });
     const reports = (await Promise.all(requests)).filter((report) => report !== null);
+    this.pressure.keepNodes(nodes.map(({ place }) => place.nodeId));
+    this.pressure.addSample(reports);
     this.history.keepNodes(polled.map(({ place }) => place.nodeId));
     this.history.addSample(reports, (key) => {
       const segment = findSegment(this.#options.metadata.state, key);

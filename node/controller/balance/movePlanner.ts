@@ -33,6 +33,8 @@ export interface BalanceView {
   /** The partitions with lasting traffic, in cores. */
   readonly loaded: readonly WeightedPartition[];
   readonly fixedLoads: ReadonlyMap<NodeId, number>;
+  /** Their event loops have been busy for a while, so they need relief. */
+  readonly pressuredIds: readonly NodeId[];
   /** They take no load, however little is counted for them: their hosts may be slower. */
   readonly saturatedIds: readonly NodeId[];
   /** Whether the event loop of any node with clients is busy. */
@@ -47,6 +49,7 @@ export interface BalanceView {
 export interface PlanRequest extends BalanceView {
   /** Whether moves of this kind are under way. */
   readonly hasBegun: boolean;
+  readonly newcomerIds: readonly NodeId[];
   isPlacedByLoad(key: string): boolean;
 }
 
@@ -58,9 +61,9 @@ export interface Move {
   readonly detail: string;
 }
 
-/** Moves leaders and followers from busy nodes to others. */
+/** Moves leaders and followers off nodes under pressure, and onto newcomers (ADR 0500). */
 export function planByLoad(request: PlanRequest): Move[] {
-  const { nodes, hasBegun, saturatedIds } = request;
+  const { nodes, hasBegun, saturatedIds, pressuredIds, newcomerIds } = request;
   const sheet = new LoadSheet(nodes, request.loaded, request.fixedLoads);
   const loadMin = getLightCores(hasBegun || request.isStrained);
   const sources = listIds(nodes.filter(isStaying)).filter((id) => sheet.getLoad(id) >= loadMin);
@@ -71,6 +74,7 @@ export function planByLoad(request: PlanRequest): Move[] {
     intakeMax: INTAKE_PART * Math.max(...sources.map((id) => sheet.getLoad(id))),
     triedCountMax: TRIED_COUNT_MAX,
     isMovable: ({ key }) => request.mayMove(key),
+    mayShift: (from, to) => pressuredIds.includes(from) || newcomerIds.includes(to),
   });
   const format = (cores: number): string => `${(100 * Math.abs(cores)).toFixed(1)}%`;
   return steps.map(({ partition: { key }, layout, from, to, fromLoad, toLoad }) => {
@@ -171,7 +175,8 @@ export function planReturns(request: PlanRequest): Move[] {
   return moves;
 }
 
-function isStaying(node: Candidate): boolean {
+/** Whether a node can take partitions, and keep them. */
+export function isStaying(node: Candidate): boolean {
   return isAvailable(node) && !node.isLeaving && node.isEvacuating !== true;
 }
 

@@ -2,8 +2,10 @@ import { expect, test } from '@jest/globals';
 import { nodeId } from '../../../base/units.ts';
 import { candidate } from '../testing/candidate.ts';
 import { ModelCluster } from '../testing/modelCluster.ts';
-import { HOURLY_MOVES_PER_NODE } from './movePolicy.ts';
+import { HOURLY_MOVES_PER_NODE, MovePolicy } from './movePolicy.ts';
+import { NEWCOMER_MS } from './newcomers.ts';
 import { PAUSE_MS_MAX, Pauses, RESTART_PAUSE_MS } from './pauses.ts';
+import { Pressure } from './pressure.ts';
 
 const MINUTE_MS = 60_000;
 
@@ -38,6 +40,66 @@ test('does not pass around a hot partition whose advertised leader forwards its 
   model.rotate(0);
   model.run(30 * MINUTE_MS, [3000]);
   expect(model.moves).toEqual([]);
+});
+
+/** Each node's partitions in turn get a job of five minutes, and a tenth of a core of load. */
+function runJobs(model: ModelCluster, jobCount: number): void {
+  const jobs = model.nodes.map(({ place }) => loadNode(model, place.nodeId, 50));
+  for (let job = 0; job < jobCount; job += 1) model.run(5 * MINUTE_MS, jobs[job % jobs.length]!);
+}
+
+/** Six nodes whose loops are three times as busy as the counts suggest. */
+function createFastCluster(): ModelCluster {
+  const model = new ModelCluster(6, 18);
+  model.slowdown = 3;
+  return model;
+}
+
+test('periodic jobs move nothing, until the same jobs put a node under pressure', () => {
+  const model = createFastCluster();
+  runJobs(model, 12);
+  expect(model.moves).toEqual([]);
+  model.slowdown = 6;
+  runJobs(model, 1);
+  expect(model.moves.length).toBeGreaterThan(0);
+});
+
+test('pressure on one node moves nothing off the others', () => {
+  const model = createFastCluster();
+  model.saturatedIds = [nodeId(6)];
+  model.run(10 * MINUTE_MS, loadNode(model, 1, 50));
+  expect(model.moves.filter(({ detail }) => !detail.startsWith('node 6 '))).toEqual([]);
+});
+
+test.each(['at once', 'after a long pause', 'under a new metadata leader'])(
+  'without pressure, new nodes take their share within a minute %s, and then calm returns',
+  (when) => {
+    const model = createFastCluster();
+    const rates = model.layouts.map(() => 20);
+    model.run(5 * MINUTE_MS, rates);
+    model.grow(9);
+    model.isPaused = true;
+    model.run(when === 'at once' ? 0 : 2 * NEWCOMER_MS, rates);
+    model.isPaused = false;
+    if (when === 'under a new metadata leader') model.policy = new MovePolicy();
+    model.run(MINUTE_MS, rates);
+    expect(model.measureSkew(rates)).toBeLessThan(1.15);
+    model.run(NEWCOMER_MS, rates);
+    const { length } = model.moves;
+    model.slowdown = 1;
+    runJobs(model, 9);
+    expect(model.moves.slice(length)).toEqual([]);
+  },
+);
+
+test('pressure must last, and survives the reports that an overloaded node misses', () => {
+  const pressure = new Pressure();
+  const sample = (count: number, busyPercent?: number): readonly number[] => {
+    for (let at = 0; at < count; at += 1) pressure.addSample([{ nodeId: nodeId(1), busyPercent }]);
+    return pressure.pressuredIds;
+  };
+  const seen = [sample(11, 49), sample(5, 100), sample(1, 50), sample(11), sample(6, 10)];
+  expect(seen).toEqual([[], [], [1], [1], []]);
 });
 
 test('ignores repeated spikes of any height', () => {
@@ -80,11 +142,12 @@ test.each([
 
 test('a small load is balanced if it saturates a node, one move at a time', () => {
   const model = new ModelCluster(3, 30);
+  model.slowdown = 1;
   const rates = loadNode(model, 1, 2);
   model.run(3 * MINUTE_MS, rates);
   expect(model.moves).toEqual([]);
   model.saturatedIds = [nodeId(1)];
-  model.run(20_000, rates);
+  model.run(45_000, rates);
   expect(model.moves).toMatchObject([{ reason: 'Load' }]);
 });
 

@@ -5,8 +5,9 @@
 import { assert } from '../../../base/assert.ts';
 import type { BalanceState } from '../../../base/cluster/balancing.ts';
 import { LoadSheet, getLightCores } from './loadSheet.ts';
-import { planByCount, planByLoad, planReturns } from './movePlanner.ts';
+import { isStaying, planByCount, planByLoad, planReturns } from './movePlanner.ts';
 import type { BalanceView, Move, PlanRequest } from './movePlanner.ts';
+import { Newcomers } from './newcomers.ts';
 
 const HOUR_MS = 3_600_000;
 /** How long each imbalance must last. A node that has returned may be about to leave again. */
@@ -84,7 +85,7 @@ export class MovePolicy {
   /** By partition: until when. */
   readonly #resting = new Map<string, number>();
   readonly #placedByLoad = new Map<string, number>();
-  #nodeCount = 0;
+  readonly #newcomers = new Newcomers();
   /** The used part of the budget, as the time at which it is whole again. */
   #refilledMs = -Infinity;
   #isOverBudget = false;
@@ -112,9 +113,10 @@ export class MovePolicy {
   next(view: BalanceView, nowMs: number, isPaused: boolean): Move[] {
     // The founder of a cluster leads the metadata before any node is registered.
     if (view.nodes.length === 0) return [];
-    this.#update(view, nowMs);
+    this.#update(view, nowMs, isPaused || this.#isOverBudget);
     const request = {
       ...view,
+      newcomerIds: this.#newcomers.ids,
       mayMove: (key: string) => !this.#resting.has(key) && view.mayMove(key),
       isPlacedByLoad: (key: string) => this.#placedByLoad.has(key),
     };
@@ -141,10 +143,11 @@ export class MovePolicy {
     return this.#load.isDue(nowMs) && !this.#isOverBudget ? paid : byCount.slice(0, countMax);
   }
 
-  #update({ nodes, loaded, fixedLoads, isStrained }: BalanceView, nowMs: number): void {
+  #update(view: BalanceView, nowMs: number, isPaused: boolean): void {
+    const { nodes, loaded, fixedLoads, isStrained } = view;
+    const hasArrival = this.#newcomers.observe(nodes.filter(isStaying), nowMs, isPaused);
     // A node that is added at night gets its share by count.
-    if (nodes.length > this.#nodeCount) this.#placedByLoad.clear();
-    this.#nodeCount = nodes.length;
+    if (hasArrival) this.#placedByLoad.clear();
     for (const deadlines of [this.#resting, this.#placedByLoad])
       for (const [key, untilMs] of deadlines) if (untilMs <= nowMs) deadlines.delete(key);
     const sheet = new LoadSheet(nodes, loaded, fixedLoads);

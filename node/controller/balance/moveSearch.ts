@@ -29,6 +29,8 @@ export interface SearchRules {
   /** How many of a node's partitions are tried for a step, the heaviest first. */
   readonly triedCountMax: number;
   isMovable(partition: WeightedPartition): boolean;
+  /** Restricts the pairs of sources and targets. */
+  mayShift?(from: NodeId, to: NodeId): boolean;
   /** Outranks the gain of a step. Higher is better. */
   rank?(step: Step): number;
   onMove?(step: Step): void;
@@ -109,7 +111,7 @@ class MoveSearch {
     const sheet = this.#sheet;
     const limit = (1 - this.#rules.tolerance) * sheet.getLoad(from);
     return this.#rules.targets
-      .filter((id) => sheet.getLoad(id) < limit)
+      .filter((id) => sheet.getLoad(id) < limit && this.#rules.mayShift?.(from, id) !== false)
       .sort((a, b) => sheet.getLoad(a) - sheet.getLoad(b));
   }
 

@@ -9,6 +9,7 @@ import type { Layout } from '../balance/loadSheet.ts';
 import type { BalanceView, Move } from '../balance/movePlanner.ts';
 import { MovePolicy } from '../balance/movePolicy.ts';
 import { toLayout } from '../balance/openPartitions.ts';
+import { Pressure } from '../balance/pressure.ts';
 import { choosePlacement, withSegment } from '../placement/placement.ts';
 import type { Candidate, Placement, Predecessor } from '../placement/placement.ts';
 import { candidate } from './candidate.ts';
@@ -17,15 +18,18 @@ const REPLICATION = { replicas: 3, ackQuorum: 2 };
 const NO_WORK = countWork(0);
 
 export class ModelCluster {
-  readonly policy = new MovePolicy();
+  policy = new MovePolicy();
   readonly moves: Move[] = [];
   /** By partition. */
   readonly layouts: Layout[] = [];
   nodes: readonly Candidate[] = [];
   saturatedIds: NodeId[] = [];
+  /** How much busier the loops are than the counts suggest. By default, any load is pressure. */
+  slowdown = 20;
   isPaused = false;
   nowMs = 0;
   readonly #history = new LoadHistory();
+  readonly #pressure = new Pressure();
   readonly #placements: Placement[] = [];
 
   constructor(nodeCount: number, partitionCount: number) {
@@ -42,7 +46,9 @@ export class ModelCluster {
   run(forMs: number, rates: readonly number[]): void {
     for (let ms = 0; ms < forMs; ms += SAMPLE_INTERVAL_MS) {
       this.nowMs += SAMPLE_INTERVAL_MS;
-      this.#history.addSample(this.#report(rates), (key) => this.#getLayout(key));
+      const reports = this.#report(rates);
+      this.#pressure.addSample(reports);
+      this.#history.addSample(reports, (key) => this.#getLayout(key));
       for (const move of this.policy.next(this.#view(), this.nowMs, this.isPaused))
         this.#apply(move);
     }
@@ -50,6 +56,12 @@ export class ModelCluster {
 
   /** The load of the busiest node, over the mean. */
   measureSkew(rates: readonly number[]): number {
+    const loads = this.#measureLoads(rates);
+    return (Math.max(...loads) * loads.length) / loads.reduce((a, b) => a + b);
+  }
+
+  /** The CPU time of each node, in ms per second. */
+  #measureLoads(rates: readonly number[]): number[] {
     const loads = this.nodes.map(() => 0);
     for (const [at, { leader, members }] of this.layouts.entries()) {
       for (const id of members) {
@@ -60,7 +72,7 @@ export class ModelCluster {
         loads[id - 1] = (loads[id - 1] ?? 0) + cost;
       }
     }
-    return (Math.max(...loads) * loads.length) / loads.reduce((a, b) => a + b);
+    return loads;
   }
 
   /** Rolls a partition over to its second member, while its clients stay with the first. */
@@ -76,11 +88,14 @@ export class ModelCluster {
       return { topic: 't', partition, written: countWork(rate), read: NO_WORK };
     });
     const byNode = Map.groupBy(written, ({ partition }) => this.layouts[partition]?.members[0]);
+    const loads = this.#measureLoads(rates);
     return this.nodes.map(({ place: { nodeId }, zone }) => ({
       nodeId,
       zone,
       durationMs: 1000,
-      busyPercent: undefined,
+      busyPercent: this.saturatedIds.includes(nodeId)
+        ? 100
+        : Math.min(100, (this.slowdown * (loads[nodeId - 1] ?? 0)) / 10),
       partitions: byNode.get(nodeId) ?? [],
       others: { written: NO_WORK, read: NO_WORK },
     }));
@@ -96,6 +111,7 @@ export class ModelCluster {
       }),
       fixedLoads: history.fixedLoads,
       isStrained: this.saturatedIds.length > 0,
+      pressuredIds: this.#pressure.pressuredIds,
       saturatedIds: this.saturatedIds,
       listPreferred: (id) =>
         (byLeader.get(id) ?? []).map(([at, layout]) => {

@@ -1,6 +1,6 @@
 /**
  * A run of its own (`--focus shiftingLoad`): nothing fails, while the load on six nodes in three
- * zones is light, even, spiking, and then hot in changing partitions (ADR 0460).
+ * zones is light, periodic, spiking, even, and then hot in changing partitions (ADR 0460, 0500).
  */
 import { assertDefined } from '../../../base/assert.ts';
 import { between } from '../../../base/system/random.ts';
@@ -15,7 +15,9 @@ const ZONE_COUNT = 3;
 const PARTITION_COUNT = 18;
 const HOT_COUNT = 3;
 /** Requests per second and partition, on the slow CPUs of this run. */
-const RATES = { light: 0.4, even: 1, hot: 5 };
+const RATES = { light: 0.4, even: 1, job: 2, hot: 5, dominant: 10 };
+/** Each gives its leader a tenth of a core of counted load, and keeps it a third busy. */
+const JOB_COUNT = 2;
 const SPIKE_MS_MAX = 20_000;
 const APART_MS_MAX = 120_000;
 /** Longer than it takes to notice a load, and than a moved partition rests. */
@@ -30,6 +32,7 @@ export async function runShiftingLoad(world: BankWorld): Promise<void> {
   await cluster.run(3000);
   const writers = new SteadyWriters(new Actors(world), PARTITION_COUNT);
   await writers.start();
+  writers.simulateEventLoops();
   watchSpread(cluster);
   const chooseHot = (except: readonly number[]): number[] =>
     writers
@@ -40,6 +43,11 @@ export async function runShiftingLoad(world: BankWorld): Promise<void> {
   };
   load(chooseHot([]), RATES.light);
   await checkCalm(cluster, WATCHED_MS, 'a light load');
+  for (let job = 0, busy: number[] = []; job < JOB_COUNT; job += 1) {
+    busy = chooseHot(busy);
+    load(busy, RATES.job);
+    await checkCalm(cluster, WATCHED_MS, 'a periodic job');
+  }
   load(chooseHot([]), RATES.hot);
   await checkCalm(cluster, between(random, SPIKE_MS_MAX / 2, SPIKE_MS_MAX), 'a spike');
   load([], 0);
@@ -55,7 +63,7 @@ export async function runShiftingLoad(world: BankWorld): Promise<void> {
     if (sharing.length > 1)
       throw new Violation('LoadSpread', `the hot partitions ${sharing.join()} share a leader`);
   }
-  load(hot.slice(0, 1), RATES.hot);
+  load(hot.slice(0, 1), RATES.dominant);
   await cluster.run(WATCHED_MS / 2);
   await checkCalm(cluster, WATCHED_MS, 'a single hot partition');
   const [problem] = writers.problems;

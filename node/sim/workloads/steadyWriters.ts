@@ -2,6 +2,7 @@
 import { assertDefined } from '../../../base/assert.ts';
 import { KAFKA_APIS } from '../../../protocol/kafka/messages/index.ts';
 import { RecordBatchBuilder } from '../../../protocol/recordBatchBuilder.ts';
+import { SAMPLE_MS } from '../../metrics/eventLoopLoad.ts';
 import { unsealedSegment } from '../../state/queries.ts';
 import type { SegmentRecord } from '../../state/types.ts';
 import type { Machine } from '../simCluster.ts';
@@ -11,6 +12,8 @@ import type { Actors } from './actors.ts';
 
 const TOPIC = 'steady';
 const IDLE_MS = 500;
+/** For how long a request keeps the event loops of its replicas busy. */
+const BUSY_MS = { leader: 60, follower: 20 };
 
 export class SteadyWriters {
   readonly partitions: readonly number[];
@@ -33,6 +36,13 @@ export class SteadyWriters {
       this.#write(partition).catch((error: unknown) => cluster.bugs.push(error));
   }
 
+  /** Gives the nodes the measurements of slow event loops. Virtual time has none of its own. */
+  simulateEventLoops(): void {
+    const { cluster } = this.#actors.world;
+    for (const machine of cluster.machines)
+      this.#sampleEventLoop(machine).catch((error: unknown) => cluster.bugs.push(error));
+  }
+
   getSegment(partition: number): SegmentRecord {
     const metadata = metadataOf(this.#actors.world.cluster);
     return assertDefined(metadata && unsealedSegment(metadata, TOPIC, partition), 'It exists');
@@ -42,6 +52,29 @@ export class SteadyWriters {
   findSharingLeader(among = this.partitions): number[] {
     const groups = Map.groupBy(among, (each) => this.getSegment(each).leader.nodeId);
     return [...groups.values()].reduce((a, b) => (b.length > a.length ? b : a));
+  }
+
+  async #sampleEventLoop(machine: Machine): Promise<void> {
+    for (let nowMs = 0, busyMs = 0; ; nowMs += SAMPLE_MS) {
+      const { parts } = machine;
+      if (parts !== null) {
+        for (const partition of this.partitions) {
+          const segment = unsealedSegment(parts.metadata.state, TOPIC, partition);
+          if (segment?.ensemble.some(({ nodeId }) => nodeId === parts.self.nodeId) !== true)
+            continue;
+          const role = segment.leader.nodeId === parts.self.nodeId ? 'leader' : 'follower';
+          busyMs += (BUSY_MS[role] * this.getRate(partition) * SAMPLE_MS) / 1000;
+        }
+        parts.load.eventLoop.add({
+          nowMs,
+          busyMs,
+          cpuMs: busyMs,
+          cpuWaitMs: 0,
+          hotPartition: null,
+        });
+      }
+      await this.#actors.idle(SAMPLE_MS);
+    }
   }
 
   async #write(index: number): Promise<void> {
