@@ -6,12 +6,17 @@ import { counted } from '../../base/text/counted.ts';
 import { quoted } from '../../base/text/quoting.ts';
 import { sizeText } from '../../base/units.ts';
 import type { MirroredTopics } from '../../client/index.ts';
+import { checkBrokerDefaults } from '../../client/mirror/check/brokerDefaults.ts';
 import { ANY_DESTINATION, checkDestination } from '../../client/mirror/check/checkDestination.ts';
 import type { DestinationFacts } from '../../client/mirror/check/checkDestination.ts';
 import { checkSource, orFinding } from '../../client/mirror/check/checkSource.ts';
 import type { Inventory } from '../../client/mirror/check/checkSource.ts';
 import { Findings } from '../../client/mirror/check/finding.ts';
+import { readBrokerConfigs } from '../../client/mirror/kafka/inspection.ts';
+import type { KafkaSource } from '../../client/mirror/kafka/kafkaSource.ts';
+import type { Selection } from '../../client/mirror/selection.ts';
 import type { CommandBody, CommandContext } from '../command.ts';
+import { readDestinationDefaults } from '../mirror/destinationDefaults.ts';
 import { findingLines } from '../mirror/findingLines.ts';
 import { rejectKafkaDestination } from '../mirror/kafkaDestination.ts';
 import {
@@ -32,17 +37,20 @@ export const mirrorCheck: CommandBody = {
   flags: { ...SOURCE_FLAGS, ...SELECTION_FLAGS },
   hints: SOURCE_HINTS,
   notes: [
-    'Changes nothing, and needs no destination. If one is reachable, its names, limits and free space are checked too. Exits with 1 if there is a blocker.',
+    'Changes nothing, and needs no destination. If one is reachable, its names, defaults, limits and free space are checked too. Exits with 1 if there is a blocker.',
   ],
   async run(context) {
     const selection = selectionFrom(context.flags);
     const source = openSource(context.flags, context);
     await rejectKafkaDestination(context);
     const found = new Findings();
-    const inventory = await checkSource(source, selection, found).finally(() => source.close());
+    const { inventory, brokerConfigs } = await readSource(source, selection, found);
     if (inventory.topics.some(({ offsets }) => offsets > 0)) found.add('sampled');
-    const destination = await orFinding(readDestination(context, found), found, 'no-destination');
-    checkDestination(inventory, destination ?? ANY_DESTINATION, found);
+    const destination =
+      (await orFinding(readDestination(context, found), found, 'no-destination')) ??
+      ANY_DESTINATION;
+    checkDestination(inventory, destination, found);
+    if (brokerConfigs !== null) checkBrokerDefaults(brokerConfigs, destination.defaults, found);
     const findings = found.list();
     const [blockers = 0, warnings = 0] = ['blocker', 'warning'].map(
       (wanted) => findings.filter(({ severity }) => severity === wanted).length,
@@ -56,6 +64,22 @@ export const mirrorCheck: CommandBody = {
     return blockers > 0 ? EXIT.failure : undefined;
   },
 };
+
+async function readSource(
+  source: KafkaSource,
+  selection: Selection,
+  findings: Findings,
+): Promise<{ inventory: Inventory; brokerConfigs: ReadonlyMap<string, string> | null }> {
+  try {
+    const inventory = await checkSource(source, selection, findings);
+    return {
+      inventory,
+      brokerConfigs: await orFinding(readBrokerConfigs(source.brokers), findings),
+    };
+  } finally {
+    source.close();
+  }
+}
 
 async function readDestination(
   context: CommandContext,
@@ -84,6 +108,7 @@ async function readDestination(
       ? nodes.reduce((sum, { freeBytes = Infinity }) => sum + freeBytes, 0)
       : Infinity,
     replicas: nodes.length >= DEFAULT_REPLICAS ? DEFAULT_REPLICAS : 1,
+    defaults: await readDestinationDefaults(admin, cluster.nodes, findings),
   };
 }
 

@@ -6,6 +6,7 @@ import { quoted } from '../../../base/text/quoting.ts';
 import { sizeText } from '../../../base/units.ts';
 import type { LimitUsage } from '../../../protocol/admin/limits.ts';
 import { CLUSTER_BOUNDS } from './bounds.ts';
+import type { DestinationDefaults } from './brokerDefaults.ts';
 import type { Inventory } from './checkSource.ts';
 import type { Findings } from './finding.ts';
 
@@ -21,6 +22,7 @@ export interface DestinationFacts {
   /** On all disks; Infinity if it is unknown, or an object store takes the rest. */
   readonly freeBytes: number;
   readonly replicas: number;
+  readonly defaults: DestinationDefaults;
 }
 
 /** Stands in for a destination that cannot be reached: empty, and as large as any can be. */
@@ -32,6 +34,7 @@ export const ANY_DESTINATION: DestinationFacts = {
   limits: {},
   freeBytes: Infinity,
   replicas: 1,
+  defaults: { settings: {}, topicConfigs: {} },
 };
 
 /** Topics that are already mirrored from this source count as copied. */

@@ -116,6 +116,11 @@ const KINDS = {
     'Some topic configs are not copied',
     'Where one matters, set its counterpart with `walrus topic alter` after the cutover',
   ],
+  'broker-defaults': [
+    'warning',
+    "New topics would not get the source's broker defaults. Mirrored topics keep their configs",
+    "If applications rely on a default, set it as shown. Topic defaults also apply to the destination's existing topics that have no value of their own",
+  ],
   'no-topic-ids': [
     'warning',
     'The source has no topic ids, so a recreated topic may go unnoticed',
@@ -230,6 +235,11 @@ const KINDS = {
   'no-limits': [
     'note',
     "The destination's own limits and free space were not checked",
+    "Check again with access to a node's HTTP port and its admin token",
+  ],
+  'assumed-defaults': [
+    'note',
+    "Some of the destination's defaults could not be read, so the built-in ones were assumed",
     "Check again with access to a node's HTTP port and its admin token",
   ],
   'no-destination': [

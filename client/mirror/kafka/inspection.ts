@@ -6,6 +6,7 @@ import { errorOf, failureOf } from './failures.ts';
 import type { Received } from './requests.ts';
 
 const ANY_KIND = 1;
+const BROKER_RESOURCE = 4;
 
 export type SourceQuota = NonNullable<Received<'DescribeClientQuotas'>['entries']>[number];
 
@@ -46,6 +47,21 @@ export async function readScramUsers(brokers: Brokers): Promise<string[]> {
   );
   check('SCRAM users', errorCode);
   return results.map(({ user }) => user);
+}
+
+/** Returns the configs that are set on one broker. Only that broker can describe them. */
+export async function readBrokerConfigs(brokers: Brokers): Promise<Map<string, string>> {
+  const [first] = (await brokers.metadata([])).brokers;
+  if (first === undefined) return new Map();
+  const resources = [
+    { resourceType: BROKER_RESOURCE, resourceName: String(first.nodeId), configurationKeys: null },
+  ];
+  const { results } = await brokers.at(first.nodeId, (broker) =>
+    broker.call('DescribeConfigs', { resources }),
+  );
+  for (const { errorCode } of results) check('broker configs', errorCode);
+  const configs = results.flatMap((result) => result.configs);
+  return new Map(configs.flatMap(({ name, value }) => (value === null ? [] : [[name, value]])));
 }
 
 /** Returns the bytes of one replica of each topic, on the brokers' disks. */

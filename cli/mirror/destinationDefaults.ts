@@ -1,0 +1,36 @@
+/** Reads what new topics get at a mirror's destination. */
+import { TOPIC_SETTINGS, TOPIC_SETTING_NAMES } from '../../base/configs/topicSettings.ts';
+import { orNull } from '../../base/orNull.ts';
+import type { Admin } from '../../client/index.ts';
+import type { DestinationDefaults } from '../../client/mirror/check/brokerDefaults.ts';
+import type { Findings } from '../../client/mirror/check/finding.ts';
+import type { NodeStatus } from '../../protocol/admin/types.ts';
+import { readAdmin } from '../adminPort.ts';
+
+const READ_TIMEOUT_MS = 3000;
+
+/** Settings are read from one node: `walrus doctor` reports those that differ between nodes. */
+export async function readDestinationDefaults(
+  admin: Admin,
+  nodes: readonly { readonly httpAddress: string; readonly isAlive: boolean }[],
+  findings: Findings,
+): Promise<DestinationDefaults> {
+  const settings = await Promise.any(
+    nodes.filter(({ isAlive }) => isAlive).map(({ httpAddress }) => readSettings(httpAddress)),
+  ).catch(() => undefined);
+  const described = await orNull(admin.describeDefaultConfigs());
+  if (settings === undefined || described === null) findings.add('assumed-defaults');
+  const topicConfigs: Record<string, string> = {};
+  for (const [name, { value }] of Object.entries(described ?? {})) topicConfigs[name] = `${value}`;
+  for (const alias of TOPIC_SETTING_NAMES) {
+    const { value, effective = value } = described?.[alias] ?? {};
+    if (effective === undefined) continue;
+    topicConfigs[TOPIC_SETTINGS[alias].config] ??=
+      effective === 'unlimited' ? '-1' : `${effective}`;
+  }
+  return { settings: settings ?? {}, topicConfigs };
+}
+
+async function readSettings(address: string): Promise<DestinationDefaults['settings'] | undefined> {
+  return ((await readAdmin(address, '/node', READ_TIMEOUT_MS)) as NodeStatus).setup?.shared;
+}
