@@ -46,6 +46,7 @@ import { DiskGeneration } from './start/diskGeneration.ts';
 import { GenerationWatch } from './start/generationWatch.ts';
 import { restoreReplicas } from './start/replicaRestore.ts';
 import { watchQuorum } from './start/quorumWatch.ts';
+import { MissingTopics } from './start/missingTopics.ts';
 import { ReachedBounds } from './start/reachedBounds.ts';
 import { DiskPreparation } from './start/diskPreparation.ts';
 import { REPLAY_BYTES_MAX } from './replication/replayBudget.ts';
@@ -505,6 +506,7 @@ export class WalrusNode {
       drain,
       remote,
       bounds,
+      missingTopics: new MissingTopics({ clock, logger, metadata }),
       health,
     };
     const stateMachine = this.#stateMachine;

@@ -5,6 +5,7 @@
 import { counted } from '../../base/text/counted.ts';
 import type { LostRange } from '../../client/index.ts';
 import { rangeText } from '../../protocol/admin/replication.ts';
+import { listSchemaGapAdvice } from '../../base/cluster/schemaRegistry.ts';
 import type { CommandBody } from '../command.ts';
 import { isGiven, textOf } from '../command.ts';
 import { EXIT } from '../output/output.ts';
@@ -54,6 +55,8 @@ export const clusterAcceptLoss: CommandBody = {
     context.output.result({ isConfirmed, ranges }, ranges.length === 0 ? NOTHING_LOST : lines);
     if (!isConfirmed && ranges.some(({ to }) => to === null))
       context.output.note(gapText(offsetGap));
+    const lostEnds = ranges.filter(({ to, obstacle }) => to === null && obstacle === null);
+    for (const advice of listSchemaGapAdvice(lostEnds)) context.output.warn(advice);
     const isIncomplete = isConfirmed && ranges.some(({ obstacle }) => obstacle !== null);
     return isIncomplete ? EXIT.failure : undefined;
   },

@@ -4,6 +4,7 @@
  */
 import { WalrusError } from '../../base/errors.ts';
 import { offsetGapTradeOff } from '../../base/cluster/offsetGap.ts';
+import { listSchemaGapAdvice } from '../../base/cluster/schemaRegistry.ts';
 import { isInUse, recoverDirectory } from '../../node/io/stoppedNode.ts';
 import type { PartitionPlan, RecoveryPlan } from '../../node/io/stoppedNode.ts';
 import { probeLeader } from '../leaderProbe.ts';
@@ -114,6 +115,7 @@ function printPlan(output: Output, plan: RecoveryPlan): void {
   output.result(null, [
     '',
     offsetGapTradeOff(plan.offsetGap),
+    ...listSchemaGapAdvice(partitions),
     ...salvaged.map(({ topic, partition, segmentId, origin, from, to }) => {
       const source =
         origin === null

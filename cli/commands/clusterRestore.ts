@@ -4,6 +4,7 @@
  */
 import { counted } from '../../base/text/counted.ts';
 import { offsetGapTradeOff } from '../../base/cluster/offsetGap.ts';
+import { listSchemaGapAdvice } from '../../base/cluster/schemaRegistry.ts';
 import { sizeText } from '../../base/units.ts';
 import type { NodeSettings } from '../../node/config/settings.ts';
 import { backupsIn, holdsCluster, reportRestore } from '../../node/io/store/backups.ts';
@@ -143,6 +144,7 @@ function* warningsOf(
     yield `a later backup, from ${new Date(newer.atMs).toISOString()}, has more records but is not one point in time: --restore-backup ${newer.name}`;
   for (const { key, atMs } of report.missingSnapshots)
     yield `a later backup, from ${new Date(atMs).toISOString()}, cannot be restored: ${key} is missing. It was deleted, or its upload has not finished`;
+  yield* listSchemaGapAdvice(partitions);
   if (otherStores.length > 0) yield `some of its records are only in ${listed(otherStores)}`;
   const expired = partitions.filter(({ expiredRecords }) => expiredRecords > 0);
   if (expired.length === 0) return;

@@ -8,6 +8,7 @@ import { WalrusError, isWalrusError } from '../../base/errors.ts';
 import { offsetsText } from '../../base/cluster/mirrorTroubles.ts';
 import { MIRROR_SILENT_MS, isMirrored, offsetsAgeMs } from '../../base/cluster/mirrors.ts';
 import { offsetGapTradeOff } from '../../base/cluster/offsetGap.ts';
+import { listSchemaGapAdvice } from '../../base/cluster/schemaRegistry.ts';
 import type { MirroredTopic } from '../../client/index.ts';
 import { mapAtOnce } from '../../base/scheduling/atOnce.ts';
 import { isGiven } from '../command.ts';
@@ -137,4 +138,5 @@ function show(
   );
   if (mirror.reason !== '') output.warn(`${topic} had stopped: ${mirror.reason}`);
   for (const loss of mirror.losses) output.warn(`${topic}: ${loss}`);
+  for (const advice of listSchemaGapAdvice([{ topic }])) output.warn(advice);
 }

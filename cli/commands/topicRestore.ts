@@ -7,6 +7,7 @@ import { counted } from '../../base/text/counted.ts';
 import { WalrusError } from '../../base/errors.ts';
 import { momentMs } from '../../base/text/moment.ts';
 import { offsetGapTradeOff } from '../../base/cluster/offsetGap.ts';
+import { listSchemaGapAdvice } from '../../base/cluster/schemaRegistry.ts';
 import { sizeText } from '../../base/units.ts';
 import type {
   StartedTopicRestore,
@@ -175,6 +176,7 @@ function explainGap(
   const which = `${gapPartitions} of ${counted(partitionCount, 'partition')}`;
   output.note(`a gap follows in ${which}, because the original's final offset is unknown`);
   output.note(offsetGapTradeOff(offsetGap));
+  for (const advice of listSchemaGapAdvice([{ topic: name }])) output.warn(advice);
   if (offsetGap === undefined)
     output.note(`for that, delete ${name}, and restore it again with --backup ${backup}`);
 }

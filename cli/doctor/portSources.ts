@@ -69,6 +69,7 @@ function recordsOf(admin: Admin): RecordSources {
     transactions: () => admin.listTransactions(),
     mirrors: () => admin.listMirrors(),
     nodes: async () => (await admin.describeNodes()).nodes,
+    highWatermark: (topic, partition) => admin.offsetAt(topic, partition, 'latest'),
     segments: () => countSegments(admin),
   };
 }

@@ -140,7 +140,6 @@ export class AdminApi {
 
   node(): NodeStatus {
     const { diskId, clusterId, version, startedAtMs, parts, eventLoop } = this.#node;
-    const reachedBounds = parts?.bounds.recent ?? [];
     return {
       nodeId: this.#node.nodeId,
       diskId,
@@ -154,7 +153,7 @@ export class AdminApi {
       evacuating: this.#evacuating(),
       ...(eventLoop && { eventLoop }),
       ...(parts === null ? {} : recoveryStatusOf(parts)),
-      ...(reachedBounds.length === 0 ? {} : { reachedBounds }),
+      ...(parts === null ? {} : listRecentTroubles(parts)),
     };
   }
 
@@ -453,4 +452,13 @@ function isUnanswered(error: unknown): error is WalrusError {
     isWalrusError(error, 'TIMED_OUT', 'CONNECTION_FAILED', 'SHUTTING_DOWN') &&
     error.details['reason'] === undefined
   );
+}
+
+function listRecentTroubles(parts: NodeParts): Pick<NodeStatus, 'reachedBounds' | 'missingTopics'> {
+  const reachedBounds = parts.bounds.recent;
+  const missingTopics = parts.missingTopics.recent;
+  return {
+    ...(reachedBounds.length > 0 && { reachedBounds }),
+    ...(missingTopics.length > 0 && { missingTopics }),
+  };
 }

@@ -2,6 +2,7 @@
 import type { Logger } from '../../base/system/log.ts';
 import type { OpenStore, StoreReader } from '../../base/system/objectStore.ts';
 import { offsetGapTradeOff } from '../../base/cluster/offsetGap.ts';
+import { listSchemaGapAdvice } from '../../base/cluster/schemaRegistry.ts';
 import { cannotRestore, loadBackup } from './backupSource.ts';
 import type { RestoreSource } from './backupSource.ts';
 import type { RescueWorld } from '../rescue/recover.ts';
@@ -93,6 +94,8 @@ function logReport(
     offsetGap,
     advice: offsetGapTradeOff(offsetGap, 'offsetGap'),
   });
+  for (const advice of listSchemaGapAdvice(partitions))
+    logger.log('warn', 'a schema registry may need a record after the gap', { advice });
   const backupTime = new Date(backupAtMs).toISOString();
   logger.log('info', 'restored a backup', { clusterId, backupTime, partitions: partitions.length });
 }

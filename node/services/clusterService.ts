@@ -84,10 +84,21 @@ export class ClusterService extends Service {
       },
       placements: (topics) => placements(this.backend, topics),
       describe: () => describe.cluster(principal.listener),
-      health: (records) => healthOf(context, records),
+      health: async (records) => this.#hideTopics(principal, await healthOf(context, records)),
       quorum: () => nodes.quorum(),
       diskUsage: (topics) => diskUsage(this.backend, topics),
     };
+  }
+
+  /** Leaves out the missing topics that the principal may not describe. */
+  #hideTopics(principal: Principal, report: HealthReport): HealthReport {
+    const nodes = report.facts.nodes.map((node) => ({
+      ...node,
+      missingTopics: node.missingTopics?.filter(({ topic }) =>
+        this.guard.permits(principal, onTopic('Describe', topic)),
+      ),
+    }));
+    return { ...report, facts: { ...report.facts, nodes } };
   }
 
   /** @throws {WalrusError} NOT_AUTHORIZED unless the principal may read broker configs. */

@@ -1,5 +1,6 @@
 /** What a front end may know without a principal: public facts, and hints for scheduling. */
 import type { NodeId } from '../../base/units.ts';
+import type { MissingTopic } from '../../protocol/admin/types.ts';
 import type { ScramMath } from '../../protocol/scram.ts';
 import type { ProducerConnection } from '../log/append/handovers.ts';
 import { raisedFrameLimit } from '../log/append/recordLimit.ts';
@@ -61,6 +62,11 @@ export class NodeInfo {
   /** The largest frame that any topic's record limit calls for. */
   get raisedFrameBytes(): number {
     return raisedFrameLimit(this.#backend.context);
+  }
+
+  /** For the log and `walrus doctor`. */
+  noteMissingTopic(missing: MissingTopic): void {
+    this.#backend.context.parts.missingTopics.note(missing);
   }
 
   /** Whether clients should avoid a node. */

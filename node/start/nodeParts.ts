@@ -11,6 +11,7 @@ import type { ReplicaHost } from '../replication/replicaHost.ts';
 import type { RaftDriver } from '../raft/driver/raftDriver.ts';
 import type { BootAdmission } from './bootAdmission.ts';
 import type { DiskGeneration } from './diskGeneration.ts';
+import type { MissingTopics } from './missingTopics.ts';
 import type { QuorumWatch } from './quorumWatch.ts';
 import type { ReachedBounds } from './reachedBounds.ts';
 import type { RaftMetadata } from '../metadata/metadataService.ts';
@@ -31,6 +32,7 @@ export interface NodeParts extends TransactionParts {
   readonly generation: DiskGeneration;
   readonly quorum: QuorumWatch;
   readonly bounds: ReachedBounds;
+  readonly missingTopics: MissingTopics;
   readonly identity: DiskIdentity;
   readonly self: ReplicaPlace;
   readonly rpc: TransportPeerRpc;

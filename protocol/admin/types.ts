@@ -67,12 +67,24 @@ export interface NodeStatus {
   readonly hasLostQuorum?: true;
   /** The bounds that it has reached within the last hour. Absent: none. */
   readonly reachedBounds?: readonly string[];
+  /** The missing topics that Kafka clients have requested within the last hour. Absent: none. */
+  readonly missingTopics?: readonly MissingTopic[];
   /** The nodes that it evacuates whenever it leads the metadata. Absent before release 0.7.0. */
   readonly evacuating?: readonly number[];
   /** Absent during its first minute, and up to release 0.5.0. */
   readonly eventLoop?: EventLoopStatus;
   /** Absent before release 0.5.0. */
   readonly setup?: NodeSetup | undefined;
+}
+
+/** A topic that a Kafka client expected to be created, and the last such client. */
+export interface MissingTopic {
+  readonly topic: string;
+  readonly clientId: string;
+  readonly user: string;
+  readonly address: string;
+  /** Why it was not created, for people. */
+  readonly cause: string;
 }
 
 /** The settings that `doctor --production` checks. */
@@ -221,6 +233,12 @@ export interface ClusterStatus {
   readonly limits?: Readonly<Record<string, LimitUsage>>;
   /** Up to five for each cause. Absent if there is none, and up to release 0.4.0. */
   readonly blockedQueues?: readonly BlockedQueue[];
+  /** Present while the open segment of `_schemas` follows an offset gap. */
+  readonly schemaGap?: {
+    readonly endOffset: number;
+    /** Whether any record precedes the gap. */
+    readonly hasRecords: boolean;
+  };
   /** Absent if all nodes agree. */
   readonly policyConflicts?: readonly PolicyConflict[];
   /** Partitions that saturate their leader alone. Absent if none. */

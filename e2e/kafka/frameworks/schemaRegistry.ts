@@ -11,6 +11,8 @@ import type { TestCluster } from '../../../cli/dev/index.ts';
 import { connect } from '../../../client/index.ts';
 import type { WalrusUser } from '../../../operator/api/walrusUser.ts';
 import { userChange } from '../../../operator/plan/security/users.ts';
+import { runInShell } from '../../cli/shell.ts';
+import { runChecked, waitForOutput, walrus } from '../../cli/walrus.ts';
 import { ROOT } from '../../kube/root.ts';
 import { ClientProcess } from '../clientProcess.ts';
 import { eventually, expectEqual } from './site.ts';
@@ -21,6 +23,15 @@ const PASSWORD = 'secret';
 const VERSIONS = '/subjects/orders-value/versions';
 const REQUEST_MS_MAX = 30_000;
 const CONFLICT = 409;
+
+const WITHOUT_SECURITY = ['KARAPACE_SECURITY_PROTOCOL=PLAINTEXT', 'KARAPACE_REPLICATION_FACTOR=1'];
+
+interface Health {
+  readonly status?: {
+    readonly schema_registry_ready: boolean;
+    readonly schema_registry_reader_current_offset: number;
+  };
+}
 
 interface Container {
   readonly command: readonly string[];
@@ -40,7 +51,11 @@ function manifest(): { user: WalrusUser; container: Container } {
   return { user, container: deployment.spec.template.spec.containers[0] };
 }
 
-function commandOf(cluster: TestCluster, port: number): string[] {
+function commandOf(
+  cluster: TestCluster,
+  port: number,
+  overrides: readonly string[] = [],
+): string[] {
   const { user, container } = manifest();
   const secret: Record<string, string> = {
     address: cluster.bootstrapServers,
@@ -57,7 +72,7 @@ function commandOf(cluster: TestCluster, port: number): string[] {
     `KARAPACE_PORT=${port}`,
     `KARAPACE_SSL_CAFILE=${cluster.caFile ?? ''}`,
   ];
-  return ['env', ...variables, ...outsidePod, PYTHON, ...container.command.slice(1)];
+  return ['env', ...variables, ...outsidePod, ...overrides, PYTHON, ...container.command.slice(1)];
 }
 
 /** Each version adds an optional field. */
@@ -79,7 +94,20 @@ async function call(port: number, path: string, schema?: string): Promise<unknow
   return response.ok ? await response.json() : response.status;
 }
 
-async function run(site: Site): Promise<string> {
+async function readHealth(port: number): Promise<Health['status']> {
+  return ((await call(port, '/_health')) as Health).status;
+}
+
+function startRegistry(site: Site, command: readonly string[]): ClientProcess {
+  const log = site.file('karapace.log');
+  return new ClientProcess(command, log, (line) => fs.appendFileSync(log, `${line}\n`));
+}
+
+function registerSchema(port: number, version: number, id = version): Promise<void> {
+  return eventually(`schema ${version}`, () => call(port, VERSIONS, schemaOf(version)), { id });
+}
+
+async function runThroughCrashes(site: Site): Promise<string> {
   const { user } = manifest();
   await using cluster = await startCluster({
     nodes: 3,
@@ -93,11 +121,8 @@ async function run(site: Site): Promise<string> {
   await client.admin.alterAcls({ add }).finally(() => client.close());
 
   const [port = 0] = await freePorts(1);
-  const log = site.file('karapace.log');
-  const start = (): ClientProcess =>
-    new ClientProcess(commandOf(cluster, port), log, (line) => fs.appendFileSync(log, `${line}\n`));
-  const register = (id: number): Promise<void> =>
-    eventually(`schema ${id}`, () => call(port, VERSIONS, schemaOf(id)), { id });
+  const start = (): ClientProcess => startRegistry(site, commandOf(cluster, port));
+  const register = (id: number): Promise<void> => registerSchema(port, id);
   const first = start();
   await register(1);
   expectEqual('an incompatible schema', await call(port, VERSIONS, '"string"'), CONFLICT);
@@ -111,6 +136,47 @@ async function run(site: Site): Promise<string> {
   await eventually('the versions after a crash', () => call(port, VERSIONS), [1, 2, 3, 4]);
   await register(5);
   return 'five versions, through a crash of each node and of the registry';
+}
+
+/** Restores a backup that lacks the second schema, and follows the advice of `doctor`. */
+async function runAfterRestore(site: Site): Promise<string> {
+  const objectStore = site.file('store');
+  fs.mkdirSync(objectStore);
+  const [port = 0] = await freePorts(1);
+  const start = (cluster: TestCluster): ClientProcess =>
+    startRegistry(site, commandOf(cluster, port, WITHOUT_SECURITY));
+  await using original = await startCluster({ nodes: 1, settings: { objectStore } });
+  const first = start(original);
+  await registerSchema(port, 1);
+  await waitForOutput(original.node(1).address, 'cluster status', 'last backup');
+  const backup = await runChecked(original.node(1).address, 'cluster backup');
+  const [, restoreBackup = ''] = /--restore-backup: (\S+)/.exec(backup.out + backup.err) ?? [];
+  await registerSchema(port, 2);
+  await first.stop('SIGKILL');
+  await original.stop();
+
+  const settings = { restoreFrom: objectStore, restoreBackup };
+  await using restored = await startCluster({ nodes: 1, settings });
+  const { address } = restored.node(1);
+  const second = start(restored);
+  const isReady = async (): Promise<unknown> => (await readHealth(port))?.schema_registry_ready;
+  await eventually(
+    'the last offset that it has read',
+    async () => (await readHealth(port))?.schema_registry_reader_current_offset,
+    0,
+  );
+  expectEqual('its readiness before the advice', await isReady(), false);
+  const [, command = ''] = /Next: (.*_schemas.*)/.exec((await walrus(address, 'doctor')).out) ?? [];
+  await runInShell(address, command);
+  await eventually('its readiness after the advice', isReady, true);
+  await registerSchema(port, 2);
+  await registerSchema(port, 3);
+  await second.stop('SIGKILL');
+  return 'new schemas after a restore';
+}
+
+async function run(site: Site): Promise<string> {
+  return `${await runAfterRestore(site)}; ${await runThroughCrashes(site)}`;
 }
 
 export const SCHEMA_REGISTRY: readonly Trial[] =

@@ -10,6 +10,11 @@ import type { KafkaCall } from './call.ts';
 export const AUTO_CREATED_TOPICS_MAX = 100;
 /** Tools look for these. An empty topic of the same name would mislead them. */
 const KAFKA_INTERNAL_TOPICS = ['__consumer_offsets', '__transaction_state', '__share_group_state'];
+/** Why a topic was not created, by error code. */
+const CAUSES: ReadonlyMap<number, string> = new Map([
+  [KAFKA_ERROR.UNKNOWN_TOPIC_OR_PARTITION, 'the node setting autoCreateTopics is off'],
+  [KAFKA_ERROR.TOPIC_AUTHORIZATION_FAILED, 'the client lacks the Create ACL'],
+]);
 
 /**
  * Creates missing topics with the cluster's defaults, if the node's settings and
@@ -34,7 +39,18 @@ export async function autoCreateTopics(
     }
   }
   await Promise.all(creations);
+  for (const [name, errorCode] of failures) noteMissing(name, errorCode, call);
   return failures;
+}
+
+/** Tells the administrator, unless the failure is temporary or the topic should not exist. */
+function noteMissing(topic: string, errorCode: number, { services, principal }: KafkaCall): void {
+  const { LEADER_NOT_AVAILABLE, INVALID_TOPIC } = KAFKA_ERROR;
+  if (errorCode === LEADER_NOT_AVAILABLE || errorCode === INVALID_TOPIC) return;
+  if (KAFKA_INTERNAL_TOPICS.includes(topic)) return;
+  const { user, address } = principal.caller;
+  const cause = CAUSES.get(errorCode) ?? `its creation failed with Kafka's error ${errorCode}`;
+  services.node.noteMissingTopic({ topic, clientId: principal.client.id, user, address, cause });
 }
 
 /** @returns an error code if the topic cannot be created. */

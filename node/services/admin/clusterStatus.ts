@@ -14,6 +14,7 @@ import type { SegmentRecord } from '../../state/types.ts';
 import type { IndexedMetadata } from '../../state/mutableMetadata.ts';
 import { votersMax } from '../../state/voterCount.ts';
 import { limitUsageOf } from './limitUsage.ts';
+import { findSchemaGap } from './schemaGap.ts';
 
 /** @param count - Only the metadata leader has one. */
 export function clusterStatusOf(view: ClusterView, count?: ReplicaCount): ClusterStatus {
@@ -40,6 +41,7 @@ export function clusterStatusOf(view: ClusterView, count?: ReplicaCount): Cluste
     }),
     ...(blockedQueues.length > 0 && { blockedQueues }),
     ...stalledLinksOf(view),
+    ...findSchemaGap(metadata),
     ...(policyConflicts.length > 0 && { policyConflicts }),
     ...(spread === null ? {} : { failureDomains: survivalOf(view, spread, count?.sealed) }),
   };

@@ -63,6 +63,8 @@ import { eventLoopsSaturated } from './findings/eventLoop.ts';
 import { mirrorsTroubled } from './findings/mirrors.ts';
 import { linksStalled, nodesDegraded } from './findings/unwell.ts';
 import { partitionsTooBusy } from './findings/load.ts';
+import { topicsMissing } from './findings/missingTopics.ts';
+import { registryBlocked } from './findings/schemaRegistry.ts';
 
 /** Of equally severe findings, the first one is told first: fix it, and others may go with it. */
 const CHECKS: readonly Check[] = [
@@ -107,6 +109,8 @@ const CHECKS: readonly Check[] = [
   userNamesShared,
   principalsUnmatched,
   listenersUnadvertised,
+  topicsMissing,
+  registryBlocked,
   mirrorsTroubled,
   queuesBlocked,
   groupsBelowStart,

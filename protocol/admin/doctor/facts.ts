@@ -36,6 +36,7 @@ export interface NodeFacts {
   readonly setup?: NodeSetup | undefined;
   readonly eventLoop?: NodeStatus['eventLoop'] | null;
   readonly reachedBounds?: readonly string[] | undefined;
+  readonly missingTopics?: NodeStatus['missingTopics'];
 }
 
 export interface GroupFacts {
@@ -113,6 +114,8 @@ export interface Facts {
   readonly tooBusyPartitions?: ClusterStatus['tooBusyPartitions'];
   readonly stalledLinks?: ClusterStatus['stalledLinks'];
   readonly blockedQueues?: ClusterStatus['blockedQueues'];
+  /** Only if no record follows the gap. */
+  readonly schemaGap?: ClusterStatus['schemaGap'];
   readonly groups: readonly GroupFacts[] | null;
   /** With `--production`: the topics with neither retention nor compaction. */
   readonly keptForever?: readonly string[] | null;

@@ -3,6 +3,7 @@
  * They differ only in how they reach the nodes. A failure only leaves facts out.
  */
 import { withStalls } from '../../../base/cluster/groupStalls.ts';
+import { SCHEMAS_TOPIC } from '../../../base/cluster/schemaRegistry.ts';
 import { orNull } from '../../../base/orNull.ts';
 import { mapAtOnce } from '../../../base/scheduling/atOnce.ts';
 import { within } from '../../../base/scheduling/within.ts';
@@ -13,7 +14,10 @@ import type { FactSources, GroupSource, KnownNode, Probe, RecordSources } from '
 /** How many groups are looked at: each one asks the leaders of its partitions. */
 const GROUP_COUNT_MAX = 100;
 
-type RecordFacts = Pick<Facts, 'groups' | 'transactions' | 'mirrors' | 'departures' | 'segments'>;
+type RecordFacts = Pick<
+  Facts,
+  'groups' | 'transactions' | 'mirrors' | 'departures' | 'segments' | 'schemaGap'
+>;
 
 export async function gatherFacts(sources: FactSources): Promise<Facts> {
   const { status, fallback, concurrency } = sources;
@@ -95,6 +99,7 @@ function nodeFacts(node: KnownNode, { isReachable, answer }: Probe, isStale: boo
           setup: answer.own.setup,
           eventLoop: answer.own.eventLoop,
           reachedBounds: answer.own.reachedBounds,
+          missingTopics: answer.own.missingTopics,
           clockAheadMs: answer.clockAheadMs,
         }),
   };
@@ -110,17 +115,19 @@ async function recordFacts(
     const result = orNull(work);
     return timeoutMs === undefined || (await within(clock, timeoutMs, result)) ? result : null;
   };
-  const [groups, transactions, mirrors, nodes, segments] = await Promise.all([
+  const [groups, transactions, mirrors, nodes, segments, schemaGap] = await Promise.all([
     read(records.groups && groupFacts(records.groups, concurrency)),
     read(records.transactions?.()),
     read(records.mirrors?.()),
     read(records.nodes?.()),
     status?.segments ?? read(records.segments?.()),
+    read(confirmSchemaGap(status, records)),
   ]);
   const nowMs = clock.wallMs();
   return {
     segments,
     groups,
+    ...(schemaGap && { schemaGap }),
     departures: (nodes ?? []).flatMap(({ nodeId, departure }) =>
       departure === undefined
         ? []
@@ -131,6 +138,16 @@ async function recordFacts(
     ),
     mirrors,
   };
+}
+
+/** @returns the gap if the topic still ends with it. */
+async function confirmSchemaGap(
+  status: ClusterStatus | null,
+  { highWatermark }: RecordSources,
+): Promise<Facts['schemaGap']> {
+  const gap = status?.schemaGap;
+  if (gap === undefined || highWatermark === undefined) return undefined;
+  return (await highWatermark(SCHEMAS_TOPIC, 0)) === gap.endOffset ? gap : undefined;
 }
 
 /** @throws {WalrusError} if the groups cannot be listed. */

@@ -56,6 +56,7 @@ export interface RecordSources {
   readonly transactions?: () => Promise<readonly TransactionDescription[]>;
   readonly mirrors?: () => Promise<MirroredTopics>;
   readonly nodes?: () => Promise<readonly Pick<NodeDescription, 'nodeId' | 'departure'>[]>;
+  readonly highWatermark?: (topic: string, partition: number) => Promise<number>;
   /** Called only without a status. */
   readonly segments?: () => Promise<Facts['segments']>;
 }

@@ -91,6 +91,12 @@ function recordSources({ services, principal }: Call): RecordSources {
     timeoutMs: READER_FACTS_MS_MAX,
     transactions: () => services.transactions.list(principal, 'all'),
     mirrors: () => services.mirrors.list(principal),
+    async highWatermark(topic, partition) {
+      // As for groups below.
+      if (!services.access.operations(principal, 'topic', topic).includes('Describe')) return -1;
+      const offsets = services.fetch.offsets(principal, { topic, partition });
+      return (await offsets.at({ type: 'latest' })).offset;
+    },
     groups: {
       listGroups: async () => (await services.groups.list(principal)).groups,
       async describeConsumerGroup(name) {

@@ -1,0 +1,99 @@
+/** What surprises applications that come from Kafka is reported, and the advice resolves it. */
+import { once } from 'node:events';
+import fs from 'node:fs';
+import net from 'node:net';
+import os from 'node:os';
+import path from 'node:path';
+import { afterAll, expect, jest, test } from '@jest/globals';
+import { startCluster } from '../../cli/dev/index.ts';
+import type { TestCluster } from '../../cli/dev/index.ts';
+import type { Finding } from '../../protocol/admin/doctor/finding.ts';
+import { encodeRequest } from '../../protocol/kafka/clientFrames.ts';
+import { KAFKA_APIS } from '../../protocol/kafka/messages/index.ts';
+import { waitFor } from '../../scripts/tools/wait.ts';
+import { runInShell } from './shell.ts';
+import { runChecked, waitForOutput, walrus } from './walrus.ts';
+
+const WITHIN_MS = 60_000;
+jest.setTimeout(5 * WITHIN_MS);
+
+const root = fs.mkdtempSync(path.join(os.tmpdir(), 'walrus-first-day-'));
+afterAll(() => fs.rmSync(root, { recursive: true, force: true }));
+
+/** Returns the matching findings of `doctor`, after checking that the console has the same. */
+async function diagnose(cluster: TestCluster, about: string): Promise<Finding[]> {
+  const { address, httpAddress } = cluster.node(1);
+  const select = (report: unknown): Finding[] =>
+    (report as { findings: Finding[] }).findings.filter(({ what }) => what.includes(about));
+  const found = select(JSON.parse((await walrus(address, 'doctor --json')).out));
+  const response = await fetch(`http://${httpAddress}/api/v1/cluster`);
+  expect(select(await response.json())).toEqual(found);
+  return found;
+}
+
+test('the log, doctor and the console name a missing topic, until it is created', async () => {
+  await using cluster = await startCluster({ nodes: 2, settings: { autoCreateTopics: false } });
+  const { address, logFile } = cluster.node(2);
+  const header = { version: 9, correlationId: 1, clientId: 'syslog\nng' };
+  const request = { topics: [{ name: '-logs' }], allowAutoTopicCreation: true };
+  const socket = net.connect(Number(address.split(':')[1]), '127.0.0.1');
+  socket.write(encodeRequest(KAFKA_APIS.Metadata, header, request));
+  await once(socket, 'data').finally(() => socket.destroy());
+  await waitFor('the log line', WITHIN_MS, () =>
+    /-logs.*syslog\\nng.*walrus topic create/.test(fs.readFileSync(logFile, 'utf8')),
+  );
+  const [finding] = await diagnose(cluster, '-logs');
+  expect(finding?.what).toContain(String.raw`"syslog\nng"`);
+  await runInShell(address, finding?.command ?? '');
+  expect(await diagnose(cluster, '-logs')).toEqual([]);
+});
+
+test("mirror check names the source's defaults, until the destination has them", async () => {
+  const settings = { autoCreateTopics: true, defaultPartitions: 6 };
+  await using source = await startCluster({ nodes: 1, topics: ['orders'], settings });
+  await using destination = await startCluster({ nodes: 1, settings });
+  const from = source.node(1).address;
+  const { address } = destination.node(1);
+  await runChecked(
+    from,
+    'topic alter --defaults --retention 7d --max-record-bytes 4000000 --config cleanup.policy=compact,delete',
+  );
+  const check = async (): Promise<string> =>
+    (await runChecked(address, `mirror check --from ${from}`)).out;
+  const commands = (await check()).match(/walrus topic alter --defaults.*/g) ?? [];
+  expect(commands).toHaveLength(3);
+  await runInShell(address, commands.join(' && '));
+  expect(await check()).not.toContain('would be');
+  await destination.stop();
+  expect(await check()).toMatch(/auto\.create.*\n.*\n.*\n.*num\.partitions is 6/);
+});
+
+test.each([
+  ['its last record', ['first', 'last'], 'first\nlast\nlast\n'],
+  ['a no-op if it is empty', [], '\n'],
+])('after a restore, the advice ends the topic of a registry with %s', async (_, values, after) => {
+  const objectStore = fs.mkdtempSync(path.join(root, 'store-'));
+  {
+    await using original = await startCluster({
+      nodes: 1,
+      topics: ['_schemas'],
+      settings: { objectStore },
+    });
+    const { address } = original.node(1);
+    for (const value of values) await runChecked(address, `put _schemas ${value}`);
+    await waitForOutput(address, 'cluster status', 'last backup');
+    await runChecked(address, 'cluster backup');
+    expect(await diagnose(original, '_schemas')).toEqual([]);
+  }
+  const report = await runChecked('', `cluster restore --restore-from ${objectStore}`);
+  expect(report.err).toMatch(/Karapace.*reuses their ids/);
+  await using restored = await startCluster({ nodes: 1, settings: { restoreFrom: objectStore } });
+  const { address, logFile } = restored.node(1);
+  const [{ command = '', why = '' } = {}] = await diagnose(restored, '_schemas');
+  expect(why).toContain('reuses their ids');
+  expect(report.err.includes(command)).toBe(values.length > 0);
+  expect(fs.readFileSync(logFile, 'utf8')).toContain('Karapace');
+  await runInShell(address, command);
+  expect((await runChecked(address, 'consume _schemas')).out).toBe(after);
+  expect(await diagnose(restored, '_schemas')).toEqual([]);
+});
