@@ -1,7 +1,7 @@
 /** Reads what new topics get at a mirror's destination. */
 import { TOPIC_SETTINGS, TOPIC_SETTING_NAMES } from '../../base/configs/topicSettings.ts';
 import { orNull } from '../../base/orNull.ts';
-import type { Admin } from '../../client/index.ts';
+import type { Admin, DescribedConfigs } from '../../client/index.ts';
 import type { DestinationDefaults } from '../../client/mirror/check/brokerDefaults.ts';
 import type { Findings } from '../../client/mirror/check/finding.ts';
 import type { NodeStatus } from '../../protocol/admin/types.ts';
@@ -20,15 +20,19 @@ export async function readDestinationDefaults(
   ).catch(() => undefined);
   const described = await orNull(admin.describeDefaultConfigs());
   if (settings === undefined || described === null) findings.add('assumed-defaults');
+  return { settings: settings ?? {}, topicConfigs: toKafkaConfigs(described ?? {}) };
+}
+
+function toKafkaConfigs(described: DescribedConfigs): Record<string, string> {
   const topicConfigs: Record<string, string> = {};
-  for (const [name, { value }] of Object.entries(described ?? {})) topicConfigs[name] = `${value}`;
+  for (const [name, { value }] of Object.entries(described)) topicConfigs[name] = `${value}`;
   for (const alias of TOPIC_SETTING_NAMES) {
-    const { value, effective = value } = described?.[alias] ?? {};
+    const { value, effective = value } = described[alias] ?? {};
     if (effective === undefined) continue;
     topicConfigs[TOPIC_SETTINGS[alias].config] ??=
       effective === 'unlimited' ? '-1' : `${effective}`;
   }
-  return { settings: settings ?? {}, topicConfigs };
+  return topicConfigs;
 }
 
 async function readSettings(address: string): Promise<DestinationDefaults['settings'] | undefined> {

@@ -62,6 +62,15 @@ export function checkBrokerDefaults(
   { settings, topicConfigs }: DestinationDefaults,
   findings: Findings,
 ): void {
+  checkNodeSettings(source, settings, findings);
+  checkTopicDefaults(source, topicConfigs, findings);
+}
+
+function checkNodeSettings(
+  source: ReadonlyMap<string, string>,
+  settings: DestinationDefaults['settings'],
+  findings: Findings,
+): void {
   for (const { broker, setting, variable, builtIn, pattern } of NODE_SETTINGS) {
     const wanted = source.get(broker)?.toLowerCase() ?? '';
     const actual = settings[setting] ?? builtIn;
@@ -69,6 +78,13 @@ export function checkBrokerDefaults(
     const remedy = `set ${setting} on every node (${variable}=${wanted})`;
     findings.add('broker-defaults', `${broker} is ${wanted}, and would be ${actual}: ${remedy}`);
   }
+}
+
+function checkTopicDefaults(
+  source: ReadonlyMap<string, string>,
+  topicConfigs: DestinationDefaults['topicConfigs'],
+  findings: Findings,
+): void {
   for (const name of COMPARED_CONFIGS) {
     const wanted = readSourceDefault(source, name);
     const actual = topicConfigs[name] ?? HONOURED_CONFIGS[name].default ?? `${KAFKA_MESSAGE_BYTES}`;

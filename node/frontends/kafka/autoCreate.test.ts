@@ -10,14 +10,17 @@ import { SecuredNode } from '../../testing/securedNode.ts';
 
 jest.setTimeout(60_000);
 
-test.each([
-  ['the setting is off', false, 'logs', true, ['the node setting autoCreateTopics is off']],
-  ['the Create ACL is missing', true, 'logs', true, ['the client lacks the Create ACL']],
-  ['the client only looks', false, 'logs', false, []],
-  ['the name is invalid', false, 'a b', true, []],
-  ["it is one of Kafka's own", false, '__consumer_offsets', true, []],
-  ['the client may not describe it', false, 'secret', true, []],
-])('a missing topic when %s', async (_, autoCreateTopics, name, allowAutoTopicCreation, causes) => {
+const USUAL = { autoCreateTopics: false, name: 'logs', allowAutoTopicCreation: true };
+
+test.each<[string, Partial<typeof USUAL>, string[]]>([
+  ['the setting is off', {}, ['the node setting autoCreateTopics is off']],
+  ['the Create ACL is missing', { autoCreateTopics: true }, ['the client lacks the Create ACL']],
+  ['the client only looks', { allowAutoTopicCreation: false }, []],
+  ['the name is invalid', { name: 'a b' }, []],
+  ["it is one of Kafka's own", { name: '__consumer_offsets' }, []],
+  ['the client may not describe it', { name: 'secret' }, []],
+])('a missing topic when %s', async (_, unusual, causes) => {
+  const { autoCreateTopics, name, allowAutoTopicCreation } = { ...USUAL, ...unusual };
   const node = await new SecuredNode('on', { limits: { autoCreateTopics } }).start();
   node.allow('ann', name === 'secret' ? [] : [onTopic('Describe', name)]);
   const request = { topics: [{ name }], allowAutoTopicCreation };

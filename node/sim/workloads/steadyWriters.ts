@@ -3,6 +3,7 @@ import { assertDefined } from '../../../base/assert.ts';
 import { KAFKA_APIS } from '../../../protocol/kafka/messages/index.ts';
 import { RecordBatchBuilder } from '../../../protocol/recordBatchBuilder.ts';
 import { SAMPLE_MS } from '../../metrics/eventLoopLoad.ts';
+import type { NodeParts } from '../../start/nodeParts.ts';
 import { unsealedSegment } from '../../state/queries.ts';
 import type { SegmentRecord } from '../../state/types.ts';
 import type { Machine } from '../simCluster.ts';
@@ -57,24 +58,21 @@ export class SteadyWriters {
   async #sampleEventLoop(machine: Machine): Promise<void> {
     for (let nowMs = 0, busyMs = 0; ; nowMs += SAMPLE_MS) {
       const { parts } = machine;
-      if (parts !== null) {
-        for (const partition of this.partitions) {
-          const segment = unsealedSegment(parts.metadata.state, TOPIC, partition);
-          if (segment?.ensemble.some(({ nodeId }) => nodeId === parts.self.nodeId) !== true)
-            continue;
-          const role = segment.leader.nodeId === parts.self.nodeId ? 'leader' : 'follower';
-          busyMs += (BUSY_MS[role] * this.getRate(partition) * SAMPLE_MS) / 1000;
-        }
-        parts.load.eventLoop.add({
-          nowMs,
-          busyMs,
-          cpuMs: busyMs,
-          cpuWaitMs: 0,
-          hotPartition: null,
-        });
-      }
+      if (parts !== null) busyMs += this.#measureUtilization(parts) * SAMPLE_MS;
+      parts?.load.eventLoop.add({ nowMs, busyMs, cpuMs: busyMs, cpuWaitMs: 0, hotPartition: null });
       await this.#actors.idle(SAMPLE_MS);
     }
+  }
+
+  #measureUtilization({ metadata, self }: NodeParts): number {
+    let busyMsPerSecond = 0;
+    for (const partition of this.partitions) {
+      const segment = unsealedSegment(metadata.state, TOPIC, partition);
+      if (segment?.ensemble.some(({ nodeId }) => nodeId === self.nodeId) !== true) continue;
+      const role = segment.leader.nodeId === self.nodeId ? 'leader' : 'follower';
+      busyMsPerSecond += BUSY_MS[role] * this.getRate(partition);
+    }
+    return busyMsPerSecond / 1000;
   }
 
   async #write(index: number): Promise<void> {
