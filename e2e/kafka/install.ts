@@ -20,7 +20,7 @@ const MARK = 'complete';
 
 type Command = readonly string[];
 
-interface Package {
+export interface Package {
   /** Has the versions in its name. */
   readonly folder: string;
   readonly files?: Readonly<Record<string, string>>;
@@ -39,7 +39,7 @@ log4j.appender.stderr.layout=org.apache.log4j.PatternLayout
 log4j.appender.stderr.layout.ConversionPattern=%d{HH:mm:ss.SSS} %p %c{1}: %m%n
 `;
 
-const SLF4J = 'org.slf4j:slf4j-reload4j:1.7.36';
+export const SLF4J = 'org.slf4j:slf4j-reload4j:1.7.36';
 const TEST_KIT = ['kafka-test-common-runtime', 'kafka-test-common-internal-api'];
 const CLIENTS = ['kcat', 'java', 'python', 'node'] as const;
 
@@ -154,7 +154,7 @@ function testJars(version: string, artifacts: readonly string[]): Package {
 }
 
 /** @param coordinates - Maven's `group:artifact:version[:classifier]`. */
-function jars(folder: string, coordinates: readonly string[]): Package {
+export function jars(folder: string, coordinates: readonly string[]): Package {
   const dependencies = coordinates.map((each) => {
     const [group = '', artifact = '', version = '', classifier = ''] = each.split(':');
     const name = `<groupId>${group}</groupId><artifactId>${artifact}</artifactId>`;
@@ -206,11 +206,15 @@ export function installAll(cache: string): Required<Installed> {
 
 /** Installs one package. @returns its folder. @throws {Error} when it is unavailable. */
 export function installOne(cache: string, name: PackageName): string {
-  const fail = (_: string, why: string): never => {
-    throw new Error(`cannot install ${name}: ${why}`);
-  };
-  install(cache, fail, [name]);
-  return path.join(cache, PACKAGES[name].folder);
+  return installPackage(cache, PACKAGES[name]);
+}
+
+/** Installs a package that is not listed here, like {@link installOne}. */
+export function installPackage(cache: string, wanted: Package): string {
+  const folder = path.join(cache, wanted.folder);
+  const problem = fetchOnce(folder, wanted) ?? run(folder, wanted.check ?? []);
+  if (problem !== null) throw new Error(`cannot install ${wanted.folder}: ${problem}`);
+  return folder;
 }
 
 /** Starts a JVM with Kafka on its class path, tuned for a short life on few cores. */

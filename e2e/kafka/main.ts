@@ -40,6 +40,9 @@ import { runQueues, workerKindsOf } from './queues.ts';
 import { LIBRARIES, runScale } from './scale/run.ts';
 import { READERS, runShapes } from './shapes.ts';
 import { runStockTools } from './stockTools.ts';
+import { CLIENT_VERSIONS } from './versions/clients.ts';
+import { SIDES } from './versions/results.ts';
+import { runVersions } from './versions/run.ts';
 import type { KafkaSuite } from '../../scripts/ci/kafkaSuites.ts';
 
 const SHORT = {
@@ -74,6 +77,7 @@ Suites, by default all:
   closes              eight producers are sent away at each step of connecting and logging in
   queues              jobs, of which 1 % fail, while workers and nodes are killed
   scale               default clients, transactions and queues from three nodes to six and back
+  versions            old and new versions of eight clients through restarts, a kill and moves
   shapes              ten clients read compacted logs, a large aborted transaction and holes
   mirror              a migration from Kafka while a worker, a node and the broker are killed
   frameworks          Streams, Connect, Debezium, Flink and MirrorMaker while nodes are killed
@@ -84,6 +88,7 @@ Suites, by default all:
                       debezium, flink, mirror, franz, user-secret, schema-registry)
   --seed N            the seed of the first random sequence, default: 1
   --count N           random sequences, default: ${FULL.sequences}, or ${SHORT.sequences} with --short
+  --side NAME         what \`versions\` runs against: ${SIDES.join(', ')}; default: walrus
   --cache DIR         where the clients are fetched to, default: ~/.cache/walrus/kafka
   --keep              keeps data, logs and transcripts also after a success
 `;
@@ -95,6 +100,7 @@ const { values, positionals } = parseArgs({
     only: { type: 'string' },
     seed: { type: 'string', default: '1' },
     count: { type: 'string' },
+    side: { type: 'string', default: 'walrus' },
     cache: { type: 'string', default: path.join(cacheRoot(process.env), 'kafka') },
     keep: { type: 'boolean', default: false },
     help: { type: 'boolean', default: false },
@@ -144,6 +150,11 @@ const SUITES: Readonly<Record<string, Suite>> = {
   queues: (run) =>
     withSelected(workerKindsOf(run.installed), (all) => runQueues(run, all, extent.jobs)),
   scale: (run) => withSelected(LIBRARIES, (all) => runScale(run, all)),
+  versions: (run) => {
+    const side = SIDES.find((each) => each === values.side);
+    if (side === undefined) throw new Error(`--side must be one of ${SIDES.join(', ')}`);
+    return withSelected(CLIENT_VERSIONS, (all) => runVersions(run, all, side));
+  },
   shapes: (run) => withSelected(READERS, (all) => runShapes(run, all)),
   mirror: (run) => withSelected([{ name: 'mirror' }], () => runMirror(run)),
   frameworks: (run) => withSelected(TRIALS, (all) => runFrameworks(run, all)),

@@ -19,6 +19,8 @@ export interface ClusterOptions extends Pick<NodeOptions, 'command' | 'dataDirs'
   readonly directory: string;
   /** Settings of every node. */
   readonly settings?: readonly string[];
+  /** Settings that differ between the nodes. */
+  readonly ownSettings?: (nodeId: number) => readonly string[];
   /** Further nodes, which do not belong to the cluster at first. */
   readonly spareCount?: number;
 }
@@ -30,7 +32,7 @@ export class Cluster {
   leaving: NodeProcess | null = null;
   /** Everything that went wrong with the processes. */
   readonly failures: string[];
-  readonly #settings: readonly string[];
+  readonly #settings: (nodeId: number) => readonly string[];
   readonly #directory: string;
   readonly #client: Client;
 
@@ -43,7 +45,7 @@ export class Cluster {
     this.#spares = parts.places.slice(options.nodesCount);
     this.failures = parts.failures;
     this.#client = client;
-    this.#settings = options.settings ?? [];
+    this.#settings = (id) => [...(options.settings ?? []), ...(options.ownSettings?.(id) ?? [])];
     this.#directory = options.directory;
   }
 
@@ -121,7 +123,7 @@ export class Cluster {
     if (command !== undefined) node.command = command;
     const others = this.nodes.filter((other) => other !== node);
     const join = isCreator ? [] : ['--join', others.map((each) => each.peerAddress).join(',')];
-    node.start([...this.#settings, ...join, ...extra], { mayEnd });
+    node.start([...this.#settings(node.nodeId), ...join, ...extra], { mayEnd });
   }
 
   /** Waits until every node serves that is to stay. @throws {DeadlineError} */

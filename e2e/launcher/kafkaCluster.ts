@@ -27,6 +27,8 @@ export interface KafkaOptions {
   readonly java: readonly string[];
   /** Lines of every broker's properties. Of two with the same key, the later one counts. */
   readonly settings: readonly string[];
+  /** Further lines, which differ between the brokers. */
+  readonly ownSettings?: (nodeId: number) => readonly string[];
   /** Runs the class of a tool. By default, each call starts a JVM. */
   readonly runTool?: (name: string, args: readonly string[]) => Promise<unknown>;
 }
@@ -140,7 +142,7 @@ export class KafkaCluster {
 
   /** Writes a broker's properties, and formats its disk. */
   async #format({ listeners }: BrokerPlacement, id: number, base: string): Promise<void> {
-    const { directory, java, settings, runTool } = this.#options;
+    const { directory, java, settings, ownSettings, runTool } = this.#options;
     const urls = Object.entries(listeners).map(([name, address]) => `${name}://${address}`);
     const lines = [
       `process.roles=${'CONTROLLER' in listeners ? 'broker,controller' : 'broker'}`,
@@ -151,6 +153,7 @@ export class KafkaCluster {
       `advertised.listeners=${urls.filter((url) => !url.startsWith('CONTROLLER')).join()}`,
       `log.dirs=${path.join(directory, `data-${id}`)}`,
       ...settings,
+      ...(ownSettings?.(id) ?? []),
     ];
     fs.writeFileSync(`${base}.properties`, lines.join('\n'));
     const tool = 'kafka.tools.StorageTool';

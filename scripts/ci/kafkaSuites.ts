@@ -8,6 +8,7 @@ export const KAFKA_SUITES = [
   'closes',
   'queues',
   'scale',
+  'versions',
   'shapes',
   'mirror',
   'frameworks',

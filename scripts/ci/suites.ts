@@ -114,6 +114,7 @@ export const VERIFY: readonly VerifiedSuite[] = [
     row('kafka/closes', 4, 'npm run e2e:kafka -- closes', { needs: 'go' }),
     row('kafka/queues', 6, 'npm run e2e:kafka -- queues'),
     row('kafka/scale', 10, 'npm run e2e:kafka -- scale', { needs: 'go' }),
+    row('kafka/versions', 8, 'npm run e2e:kafka -- versions', { needs: 'go' }),
     row('kafka/shapes', 4, 'npm run e2e:kafka -- shapes', { needs: 'go' }),
     row('kafka/mirror', 4, 'npm run e2e:kafka -- mirror', { needs: 'go' }),
     ...Object.entries(UPSTREAM_MINUTES).map(([name, minutes]) =>
