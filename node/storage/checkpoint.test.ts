@@ -13,6 +13,7 @@ import { openStorage, openStorageInSlices } from './engine.ts';
 import type { StartProgress } from './engineOptions.ts';
 import { arenaPath } from './geometry.ts';
 import { readSuperblocks, SUPERBLOCK_PATH, superblockWrites } from './superblock.ts';
+import { countArenaReads } from './testing/arenas.ts';
 import { makeBatch } from './testing/batches.ts';
 import { JournalWorld } from './testing/journalWorld.ts';
 import { LEADER, StorageWorld } from './testing/storageWorld.ts';
@@ -39,22 +40,9 @@ function damage(world: StorageWorld, path: string, how: FileDamage, image?: SimD
   damageFile(disk, { path, damage: how, random, image: image ?? disk.snapshotState() });
 }
 
-/** Opens the disk, and returns how many bytes that has read from the arenas. */
 function arenaBytesOfStart(world: StorageWorld): number {
-  const { disk } = world;
-  const open = disk.open.bind(disk);
-  let readBytes = 0;
-  disk.open = (path) => {
-    const file = open(path);
-    const read = file.read.bind(file);
-    if (path.includes('arena-'))
-      file.read = (into, position) => ((readBytes += into.length), read(into, position));
-    return file;
-  };
   world.clock.clear();
-  world.open();
-  disk.open = open;
-  return readBytes;
+  return countArenaReads(world.disk, () => world.open());
 }
 
 describe.each(['a kill', 'a power cut', 'a clean stop'])('after %s', (end) => {

@@ -19,3 +19,19 @@ export function openArenas(disk: Disk): ArenaSet {
   arenas.measureAll();
   return arenas;
 }
+
+/** How many bytes `run` reads from the arenas that it opens. */
+export function countArenaReads(disk: Disk, run: () => void): number {
+  const open = disk.open.bind(disk);
+  let readBytes = 0;
+  disk.open = (path) => {
+    const file = open(path);
+    const read = file.read.bind(file);
+    if (path.includes('arena-'))
+      file.read = (into, position) => ((readBytes += into.length), read(into, position));
+    return file;
+  };
+  run();
+  disk.open = open;
+  return readBytes;
+}
