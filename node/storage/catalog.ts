@@ -305,12 +305,7 @@ export class Catalog {
       if (Math.floor((at + length) / MIB) > Math.floor(at / MIB)) yield;
       at += length;
     }
-    const view = new DataView(bytes.buffer);
-    for (let later = at + 8; later + 8 <= bytes.length; later += 8) {
-      if (view.getUint32(later + 4, true) === 0) continue;
-      if (catalogRecordLength(bytes, later) === 0) continue;
-      proven = Math.max(proven, catalogSyncedPosition(bytes, later));
-    }
+    proven = Math.max(proven, provenBeyond(bytes, at));
     if (at === 0 || proven > at) throw damaged(`its record at position ${at} is wrong`);
     this.#witness.verifyCatalog(bytes.subarray(0, at));
     this.#tail = at;
@@ -328,6 +323,18 @@ export class Catalog {
     this.#rewriteAt = Math.max(REWRITE_BYTES_MIN, 2 * liveCount * RECORD_BYTES_TYPICAL);
     return state;
   }
+}
+
+/** How far the intact records after the first wrong one say that the catalog was synced. */
+function provenBeyond(bytes: Uint8Array, at: number): number {
+  const view = new DataView(bytes.buffer);
+  let proven = 0;
+  for (let later = at + 8; later + 8 <= bytes.length; later += 8) {
+    if (view.getUint32(later + 4, true) === 0) continue;
+    if (catalogRecordLength(bytes, later) === 0) continue;
+    proven = Math.max(proven, catalogSyncedPosition(bytes, later));
+  }
+  return proven;
 }
 
 function spareOperations(): DiskOperation[] {

@@ -3,6 +3,7 @@
  * disk has tens of megabytes. A replica is copied as it is when its turn comes. From then on, its
  * records are added here too. So the draft is complete when no replica is left.
  */
+import { assertDefined } from '../../base/assert.ts';
 import { ByteWriter } from '../../base/binary/bytes.ts';
 import { crc32c } from '../../base/binary/crc32c.ts';
 import { KIB } from '../../base/units.ts';
@@ -16,6 +17,15 @@ export const DRAFT_SLICE_BYTES = 512 * KIB;
 export interface ReplicaRecords {
   ids(): Iterable<number>;
   get(segmentId: number): ReplicaRecord;
+}
+
+export function recordsOf(
+  replicas: ReadonlyMap<number, { readonly record: ReplicaRecord }>,
+): ReplicaRecords {
+  return {
+    ids: () => replicas.keys(),
+    get: (id) => assertDefined(replicas.get(id), 'A deleted replica is not copied').record,
+  };
 }
 
 export class CatalogDraft {

@@ -58,7 +58,7 @@ export interface CheckpointOptions {
 export interface CheckpointHost {
   readonly clock: Clock;
   addTask(task: CommitTask): void;
-  onFailure(error: WalrusError): void;
+  readonly onFailure: (error: WalrusError) => void;
 }
 
 export class Checkpoint {

@@ -3,7 +3,7 @@
  * superblocks and the checkpoint, the new boot epoch (durable before anything else), the catalog,
  * the arenas, and then storageStart.ts.
  */
-import { assert, assertDefined } from '../../base/assert.ts';
+import { assert } from '../../base/assert.ts';
 import type { Disk, DiskLock } from '../../base/system/disk.ts';
 import type { DiskQueue } from '../../base/system/diskQueue.ts';
 import { runBlocking } from '../../base/system/operationRunner.ts';
@@ -15,13 +15,14 @@ import { ArenaSet } from './arenaSet.ts';
 import { BlockAllocator, claimBlocks } from './blockAllocator.ts';
 import { beginBoot, BootedDisk, type Boot } from './boot.ts';
 import { Catalog, type CatalogState } from './catalog.ts';
-import type { ReplicaRecords } from './catalogDraft.ts';
+import { recordsOf } from './catalogDraft.ts';
 import { DAMAGE_EVENT } from './damage.ts';
+import { checkRoomForReplica, usageOf } from './diskRoom.ts';
 import type { OpenStorageOptions } from './engineOptions.ts';
 import { FreeSpace } from './freeSpace.ts';
 import { InlineQueue } from './inlineQueue.ts';
 import { FramePeeker } from './framePeeker.ts';
-import { BALLAST_BYTES, LOCK_PATH } from './geometry.ts';
+import { LOCK_PATH } from './geometry.ts';
 import { GroupCommit } from './groupCommit.ts';
 import { Journal, type JournalSettings } from './journal.ts';
 import { JournalFile } from './journalFile.ts';
@@ -31,7 +32,6 @@ import { ReplicaRebuild } from './rebuild.ts';
 import { ReplayPoints } from './replayPoints.ts';
 import { StoredReplica } from './replica.ts';
 import { ReplicaLog } from './replicaLog.ts';
-import type { ReplicaRecord } from './replicaRecord.ts';
 import { ScrubFile } from './scrubFile.ts';
 import { SnapshotFiles } from './snapshotFiles.ts';
 import { NO_RESERVE, checkReserve, withReserve } from './spaceReserve.ts';
@@ -52,11 +52,6 @@ import { TailCache } from './tailCache.ts';
 import { RunPool } from './writeRun.ts';
 import { NumberStore } from './numberStore.ts';
 
-/**
- * A new replica is refused if less than this is left of the ballast, which fences and deletions may
- * still use.
- */
-const CREATE_FREE_BYTES_MIN = BALLAST_BYTES / 2;
 /** How old the figures of free space get before a queue that is not inline measures again. */
 const SPACE_AGE_MS_MAX = 100;
 
@@ -136,10 +131,6 @@ export class Engine implements StorageEngine {
     this.#space = space;
     const arenas = new ArenaSet({ disk, queue, space, shared: options.sharedDisk });
     const allocator = new BlockAllocator(arenas, claimBlocks(arenas, state));
-    const replicaRecords: ReplicaRecords = {
-      ids: () => this.#replicas.keys(),
-      get: (id) => assertDefined(this.#replicas.get(id), 'A deleted replica is not copied').record,
-    };
     this.#journalFile = new JournalFile({
       ...options,
       queue,
@@ -148,6 +139,7 @@ export class Engine implements StorageEngine {
       setHasJournal: (hasJournal) => this.#boot.setHasJournal(hasJournal),
     });
     const journal = new Journal(this.#journalFile, clock);
+    const replicaRecords = recordsOf(this.#replicas);
     const commit = new GroupCommit({ queue, catalog, journal, clock, sync, replicaRecords });
     commit.onHealthChange = (health) => this.#onHealthChange(health);
     this.scrubFile = new ScrubFile(disk, commit);
@@ -269,9 +261,7 @@ export class Engine implements StorageEngine {
   }
 
   replicas(): readonly StoredReplica[] {
-    return [...this.#replicas.keys()]
-      .sort((a, b) => a - b)
-      .map((id) => assertDefined(this.#replicas.get(id), 'A key has a value'));
+    return [...this.#replicas.values()].sort((a, b) => a.segmentId - b.segmentId);
   }
 
   eachReplica(): Iterable<Replica> {
@@ -308,37 +298,24 @@ export class Engine implements StorageEngine {
   }
 
   createReplica(options: CreateReplicaOptions): StoredReplica {
-    const { segmentId } = options;
     const { commit } = this.#context;
     // This is only a fence, without which a full disk would hold up a recovery and its readers.
     const isFence = (options.fenceEpoch ?? 0) > 0 && options.producerSnapshot.length === 0;
     if (isFence && commit.health.state === 'HEALTHY' && !this.#isClosed)
       return this.addReplica(options);
     commit.assertWritable(0);
-    const { freeBytes } = this.#space;
-    if (freeBytes < CREATE_FREE_BYTES_MIN) {
-      const message =
-        `Cannot create segment ${segmentId}: the disk is full ` +
-        `(needs ${CREATE_FREE_BYTES_MIN} bytes, ${freeBytes} free)`;
-      throw new WalrusError('DISK_FULL', message);
-    }
+    checkRoomForReplica(options.segmentId, this.#space.freeBytes);
     return this.addReplica(options);
   }
 
   /** The same without regard to free space, for a replica that helps to free some. */
   addReplica(options: CreateReplicaOptions): StoredReplica {
-    const { segmentId, producerSnapshot } = options;
-    const { commit, catalog } = this.#context;
+    const { segmentId, token, baseOffset, fenceEpoch = 0 } = options;
+    const { commit, catalog, snapshotFiles } = this.#context;
     assert(!this.#replicas.has(segmentId), `Segment ${segmentId} has a replica here already`);
-    assert(/^[0-9a-f]{32}$/.test(options.token), 'A token is 32 hex digits');
-    const record: ReplicaRecord = {
-      segmentId,
-      token: options.token,
-      baseOffset: options.baseOffset,
-      producerSnapshot: this.#context.snapshotFiles.store(options, producerSnapshot),
-      fenceEpoch: options.fenceEpoch ?? 0,
-      blocks: [],
-    };
+    assert(/^[0-9a-f]{32}$/.test(token), 'A token is 32 hex digits');
+    const producerSnapshot = snapshotFiles.store(options, options.producerSnapshot);
+    const record = { segmentId, token, baseOffset, fenceEpoch, producerSnapshot, blocks: [] };
     catalog.append({ kind: 'CREATE', segmentId, replica: record });
     commit.schedule();
     const replica = new StoredReplica(this.#context, new ReplicaLog(this.#context, record));
@@ -413,21 +390,7 @@ export class Engine implements StorageEngine {
   }
 
   usage(): StorageUsage {
-    const { allocator, arenas } = this.#context;
-    const diskFreeBytes = this.#space.freeBytes;
-    const freeBytes = Math.max(0, diskFreeBytes - BALLAST_BYTES);
-    const growthBytes = Math.max(
-      0,
-      Math.min(arenas.addressableBytes, freeBytes - arenas.promisedBytes),
-    );
-    const usage = {
-      usedBytes: allocator.usedBytes,
-      allocatedBytes: arenas.allocatedBytes,
-      freeBytes,
-      // Others have filled the disk: what is left is for the metadata.
-      roomBytes: diskFreeBytes < CREATE_FREE_BYTES_MIN ? 0 : allocator.freeBytes + growthBytes,
-    };
-    return withReserve(usage, this.#reserve);
+    return withReserve(usageOf(this.#context, this.#space.freeBytes), this.#reserve);
   }
 
   holdBack(reserve: SpaceReserve): void {

@@ -34,7 +34,10 @@ function manyArenas() {
     if (!path.includes('arena-')) return file;
     const close = file.close.bind(file);
     descriptors.count += 1;
-    file.close = () => ((descriptors.count -= 1), close());
+    file.close = () => {
+      descriptors.count -= 1;
+      close();
+    };
     return file;
   };
   Object.assign(disk, { isCached: false });

@@ -61,12 +61,13 @@ interface ScanOptions extends OpenReplicaOptions {
 function scan(context: StorageContext, replica: StoredReplica, options: ScanOptions): boolean {
   const { arenas, catalog, allocator, checkpoint } = context;
   const { summary, logger } = options;
+  const proven = summary ?? { tail: 0, blockCount: 0 };
   const { log, segmentId } = replica;
   const { blocks } = log.record;
   const result = recoverLog(context, log, {
     rewrites: options.isSynced,
-    provenTail: Math.max(options.provenTail, summary?.tail ?? 0),
-    provenBlockCount: summary?.blockCount ?? 0,
+    provenTail: Math.max(options.provenTail, proven.tail),
+    provenBlockCount: proven.blockCount,
     from: options.isUsable ? summary : null,
   });
   log.restIndex();

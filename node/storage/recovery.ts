@@ -93,9 +93,7 @@ export function recoverLog(tools: Tools, log: ReplicaLog, options: RecoverOption
   const blockCount = missing < 0 ? blocks.length : missing;
   let rest: readonly number[];
   try {
-    const { from } = options;
-    const isPassed = passOverProven(tools, walk, { blockCount, known: from?.blockCount ?? 1 });
-    const next = from && !isPassed ? resume(tools, walk, from) : walk.first;
+    const next = beginWalk(tools, walk, { blockCount, from: options.from });
     walkBlocks(tools, walk, { next, blockCount });
     rest = scanRest(tools, walk, blockCount);
     const endPlace = goodPlace(walk);
@@ -111,6 +109,16 @@ export function recoverLog(tools: Tools, log: ReplicaLog, options: RecoverOption
   const problem = options.rewrites ? rewriteUnproven(tools, walk) : null;
   if (problem !== null) return unreadableResult(walk, problem);
   return cutOff(tools, walk, rest);
+}
+
+/** Skips as much as the marks or the summary prove. @returns the next block to read */
+function beginWalk(
+  tools: Tools,
+  walk: Walk,
+  { blockCount, from }: { readonly blockCount: number; readonly from: ReplicaSummary | null },
+): number {
+  const isPassed = passOverProven(tools, walk, { blockCount, known: from?.blockCount ?? 1 });
+  return from && !isPassed ? resume(tools, walk, from) : walk.first;
 }
 
 /** Shared by all replicas that keep their blocks. */

@@ -7,12 +7,13 @@ import { NEW_BUFFERS, type BufferSource } from '../../base/binary/bufferPool.ts'
 import { WalrusError } from '../../base/errors.ts';
 import { KIB, MIB, offset, segmentId, type Offset, type SegmentId } from '../../base/units.ts';
 import { baseOffsetOf, crcOf, spanOf } from '../../protocol/recordBatch.ts';
+import { checkContent, checkCredentials, checkSize } from './appendChecks.ts';
 import { firstBadHeader } from './blockCheck.ts';
 import { NO_SNAPSHOT } from './catalogRecord.ts';
-import { batchProblem, damageError, firstLost, unreadable } from './damage.ts';
+import { damageError, firstLost, unreadable } from './damage.ts';
 import { Loading } from './deviceReads.ts';
 import { formatDigest } from './digest.ts';
-import { BATCH_BYTES_MAX, frameBytes, type Frame } from './frame.ts';
+import { frameBytes, type Frame } from './frame.ts';
 import { BLOCK_SPAN, placeOf } from './geometry.ts';
 import type { LogCursor, ReplicaLog } from './replicaLog.ts';
 import { readBatches } from './replicaReader.ts';
@@ -137,9 +138,11 @@ export class StoredReplica implements Replica {
   }
 
   append(batch: Uint8Array, credentials: AppendCredentials): Offset {
-    this.#admit(credentials);
-    this.#checkSize(batch);
-    if (credentials.isChecked !== true) this.#checkContent(batch);
+    this.#checkExists();
+    checkCredentials(this.log.record, credentials);
+    if (this.damage) throw this.damage;
+    checkSize(this.segmentId, batch);
+    if (credentials.isChecked !== true) checkContent(this.segmentId, batch);
     if (baseOffsetOf(batch) !== this.log.tail) return this.#repeat(batch);
     this.#context.commit.assertWritable(frameBytes(batch.length));
     this.#reopen();
@@ -170,37 +173,6 @@ export class StoredReplica implements Replica {
   appendReserved(batch: Uint8Array): void {
     assert(batch.length <= this.log.reservedBytes, 'A batch stays within its reservation');
     this.log.push(batch);
-  }
-
-  #admit(credentials: AppendCredentials): void {
-    this.#checkExists();
-    const { record } = this.log;
-    if (credentials.token !== record.token) {
-      const message = `Cannot append to segment ${record.segmentId}: the session token does not match`;
-      throw new WalrusError('WRONG_TOKEN', message);
-    }
-    if (credentials.epoch !== record.fenceEpoch) {
-      const message =
-        `Cannot append to segment ${record.segmentId} with epoch ${credentials.epoch}: ` +
-        `it is fenced with ${record.fenceEpoch}`;
-      throw new WalrusError('FENCED', message, { details: { fenceEpoch: record.fenceEpoch } });
-    }
-    if (this.damage) throw this.damage;
-  }
-
-  #checkSize(batch: Uint8Array): void {
-    if (batch.length <= BATCH_BYTES_MAX) return;
-    const id = this.log.record.segmentId;
-    const message = `Cannot append ${batch.length} bytes to segment ${id}: at most ${BATCH_BYTES_MAX}`;
-    const details = { sizeBytes: batch.length, limitBytes: BATCH_BYTES_MAX };
-    throw new WalrusError('TOO_LARGE', message, { details });
-  }
-
-  #checkContent(batch: Uint8Array): void {
-    const id = this.log.record.segmentId;
-    const problem = batchProblem(batch);
-    if (problem === null) return;
-    throw new WalrusError('CORRUPT_BATCH', `Cannot append a batch to segment ${id}: ${problem}`);
   }
 
   /**
@@ -403,13 +375,12 @@ export class StoredReplica implements Replica {
       ? this.#readBatches(from, this.tail, maxBytes)
       : { bytes: NOTHING, nextOffset: from };
     const { log } = this;
-    const { record } = log;
     const blockAt = (at: number): number =>
       Math.floor((log.floorByOffset(at)?.place ?? 0) / BLOCK_SPAN);
     const isEnd = result.nextOffset === this.tail;
-    const last = isEnd ? record.blocks.length - 1 : blockAt(result.nextOffset);
+    const last = isEnd ? log.record.blocks.length - 1 : blockAt(result.nextOffset);
     log.prepareWalk();
-    const bad = firstBadHeader(this.#context, record, { first: blockAt(from), last });
+    const bad = firstBadHeader(this.#context, log.record, { first: blockAt(from), last });
     if (!bad) return result;
     throw this.#lost(from, { blockIndex: bad.sequence, position: 0 }, bad.problem);
   }

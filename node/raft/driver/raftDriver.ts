@@ -15,6 +15,7 @@
  */
 import { assertDefined } from '../../../base/assert.ts';
 import { isWalrusError, type WalrusError } from '../../../base/errors.ts';
+import { BackgroundSync } from '../../../base/system/backgroundSync.ts';
 import { logIndex } from '../../../base/units.ts';
 import type { LogIndex, Term } from '../../../base/units.ts';
 import type { Entry } from '../entry.ts';
@@ -38,7 +39,6 @@ import type {
 } from '../types.ts';
 import { NEEDS_SPACE, errorOf, notLeader, outOfSpace } from './failures.ts';
 import { overloaded, shuttingDown, transferTimedOut } from './failures.ts';
-import { BackgroundSync } from '../../../base/system/backgroundSync.ts';
 import { beginBoot, openLog, restoreState } from './openLog.ts';
 import { DEFAULT_DRIVER_SETTINGS } from './options.ts';
 import type { RaftDriverOptions, RaftDriverSettings } from './options.ts';
@@ -70,6 +70,7 @@ export class RaftDriver implements RaftNode {
   readonly #snapshots: SnapshotKeeper;
   readonly #spares: SpareVoters;
   readonly #ticker: Ticker;
+  readonly #proofSync: BackgroundSync | null;
   readonly #listeners: ((status: RaftStatus) => void)[] = [];
   readonly #events: { readonly event: RaftEvent; readonly caller?: Caller | undefined }[] = [];
   #isPumping = false;
@@ -78,7 +79,6 @@ export class RaftDriver implements RaftNode {
   #hasChanged = false;
   #transfer: TransferWaiter | null = null;
   /** The newest write to the log, and whether a sync is in progress. */
-  readonly #proofSync: BackgroundSync | null;
   #writtenId = 0;
   #persistedId = 0;
   #isSyncing = false;
@@ -104,25 +104,17 @@ export class RaftDriver implements RaftNode {
     const { syncedPath } = this.#log;
     this.#proofSync =
       syncedPath === null ? null : new BackgroundSync(disk.open(syncedPath), clock, onFailed);
-    this.#peers = new PeerMessages({
-      ...options,
-      raft: this.#raft,
-      log: this.#log,
-      writes,
-      onFailed,
-    });
+    const parts = { ...options, raft: this.#raft, log: this.#log, onFailed };
+    this.#peers = new PeerMessages({ ...parts, writes });
     this.#reads = new PendingReads(random);
     this.#snapshots = new SnapshotKeeper({
-      ...options,
+      ...parts,
       settings,
-      raft: this.#raft,
-      log: this.#log,
       report: (event) => {
         this.#handle(event);
         writes.whenDone(); // begins to name the snapshot
       },
       onInstalled: (snapshot, adopt) => this.#installed(snapshot, adopt),
-      onFailed,
     });
     this.#spares = new SpareVoters(clock, () => {
       if (!this.#isStopped) this.#handle({ type: 'SendHeld' });
