@@ -4,17 +4,11 @@
  */
 import type { NodeId } from '../../base/units.ts';
 import { lockHostsOf } from './lockHosts.ts';
-import type { Metadata, SegmentRecord } from './types.ts';
+import type { Availability, Metadata, SegmentRecord } from './types.ts';
 
 /** `Draining` includes the nodes that are degraded, or whose disk fails. */
 export type NodeStatus = 'Staying' | 'Draining' | 'Down';
 export type StatusLookup = (id: NodeId) => NodeStatus;
-
-/** The nodes that are not `Staying`, as the metadata leader last recorded them. */
-export interface Availability {
-  readonly drainingIds: readonly NodeId[];
-  readonly downIds: readonly NodeId[];
-}
 
 export const ALL_STAYING: Availability = { drainingIds: [], downIds: [] };
 

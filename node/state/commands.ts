@@ -8,11 +8,11 @@ import type { ListenerAddress } from '../../base/net/listeners.ts';
 import type { TopicSettingChanges, TopicSettings } from '../../base/configs/topicSettings.ts';
 import type { UserLimitChanges } from '../../base/access/userLimits.ts';
 import type { LogIndex, NodeId, Offset, SegmentId } from '../../base/units.ts';
-import type { Availability } from './availability.ts';
 import type { ShareCommand } from './shares.ts';
 import type { TieringCommand } from './tiering/fields.ts';
 import type { TransactionStep } from './transactionSteps.ts';
 import type {
+  Availability,
   ClusterConfig,
   CompactionProgress,
   LossyRange,

@@ -7,7 +7,6 @@ import type { ListenerAddress } from '../../base/net/listeners.ts';
 import type { TopicSettings } from '../../base/configs/topicSettings.ts';
 import type { UserLimits } from '../../base/access/userLimits.ts';
 import type { LogIndex, NodeId, Offset, SegmentId } from '../../base/units.ts';
-import type { Availability } from './availability.ts';
 import type { MissingMirrors } from './mirrors/missingTopics.ts';
 import type { GroupConfigRecord, ShareTable } from './shares.ts';
 import type { Garbage, RemoteLog, TieringRecord } from './tiering/fields.ts';
@@ -322,4 +321,10 @@ export interface Metadata {
   readonly nextSegmentId: SegmentId;
   readonly nextTopicId: number;
   readonly nextProducerId: number;
+}
+
+/** The nodes that Kafka clients are to avoid, as the metadata leader last recorded them. */
+export interface Availability {
+  readonly drainingIds: readonly NodeId[];
+  readonly downIds: readonly NodeId[];
 }

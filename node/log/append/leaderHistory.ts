@@ -2,10 +2,10 @@
 import { innerMap } from '../../../base/innerMap.ts';
 import type { NodeId, SegmentId } from '../../../base/units.ts';
 import type { ServerContext } from '../../server/serverContext.ts';
-import { type Availability, findDesignatedLeader } from '../../state/availability.ts';
+import { findDesignatedLeader } from '../../state/availability.ts';
 import type { MetadataChange } from '../../state/change.ts';
 import { isUnsealed } from '../../state/queries.ts';
-import type { SegmentRecord } from '../../state/types.ts';
+import type { Availability, SegmentRecord } from '../../state/types.ts';
 import { advertisedLeaderOf } from '../advertisedLeader.ts';
 import type { PartitionName } from '../router.ts';
 
