@@ -420,6 +420,14 @@ describe('diagnose', () => {
     expect(others.map(({ why }) => why.endsWith('the lost records first'))).toEqual([true, true]);
   });
 
+  test('offline records are not blamed on stopped nodes while every node is up', () => {
+    const replication = { ...NOT_COUNTED, state: 'Offline', offline: RECORDS } as const;
+    const whyWith = (nodes: NodeFacts[]) =>
+      diagnose({ ...WELL, nodes, replication }).find(({ what }) => what.includes('offline'))?.why;
+    expect(whyWith([node(1), node(2), node(3)])).toContain('see "The last copy is damaged"');
+    expect(whyWith([node(1), node(2, DOWN), node(3)])).toContain('(node 2): start those nodes');
+  });
+
   test('a restore onto too few nodes is not told to start any', () => {
     const [finding] = diagnose({ ...WELL, segments: { ...SEGMENTS, unavailable: 1 } });
     expect(finding?.why).toContain('add nodes or lower it');

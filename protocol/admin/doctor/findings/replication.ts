@@ -40,6 +40,10 @@ export function recordsOffline({
   const needed = replication.disks.filter(({ irreplaceable }) => irreplaceable.segments > 0);
   const down = nodes.filter(({ isAlive }) => isAlive === false);
   const which = down.length === 0 ? '' : ` (${nodesText(down).toLowerCase()})`;
+  const isAllUp = nodes.length > 0 && nodes.every(({ isAlive }) => isAlive === true);
+  const cause = isAllUp
+    ? 'Every node is up, so their replicas are probably damaged: see "The last copy is damaged" in docs/disaster-recovery.md'
+    : `Their replicas are damaged, or on nodes that are down${which}: start those nodes on their own disks`;
   const keep =
     needed.length === 0
       ? ''
@@ -48,7 +52,7 @@ export function recordsOffline({
     {
       severity: 'critical',
       what: `Records are offline: ${rangesText(replication.offline)}`,
-      why: `Their replicas are damaged, or on nodes that are down${which}: start those nodes on their own disks${keep}`,
+      why: `${cause}${keep}`,
       command: SEGMENTS,
     },
   ];
