@@ -305,6 +305,7 @@ describe('Engine', () => {
     expect(() => open({ clusterId: 'dd'.repeat(16) })).toThrow('it belongs to cluster c1');
     const again = { disk, random, clusterId: CLUSTER, nodeId: nodeId(1) };
     expect(() => formatDisk(again)).toThrow('Cannot format the data directory: it holds arena-');
+    expect(() => formatDisk(again)).toThrow(/storage\/superblock.*#a-disk-that-cannot-be-used/);
     disk.wipe();
     expect(() => openStorage({ disk, clock, random })).toThrow('it has not been formatted');
   });

@@ -1,4 +1,5 @@
 /** Gives an empty data directory an identity (I1). */
+import { KEEP_DISK } from '../../base/cluster/diskAdvice.ts';
 import { WalrusError } from '../../base/errors.ts';
 import type { Disk } from '../../base/system/disk.ts';
 import { randomHex, type Random } from '../../base/system/random.ts';
@@ -40,7 +41,7 @@ function checkEmpty(disk: Disk): void {
   if (left.length === 0) return;
   const message =
     `Cannot format the data directory: it holds ${left.slice(0, 3).join(', ')}; ` +
-    'keep it, and give another directory that is empty';
+    `if storage/superblock is merely missing, put it back, or else give another directory that is empty. ${KEEP_DISK}`;
   throw new WalrusError('WRONG_DATA_DIR', message);
 }
 
