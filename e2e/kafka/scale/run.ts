@@ -150,7 +150,10 @@ async function scaleOut(cluster: Cluster, libraries: readonly Library[]): Promis
 
 function listRedirectedFlows({ name, modes, redirected }: Library): Flow[] {
   return modes.flatMap((mode) =>
-    redirected.map((direction) => ({ topic: `${name}-${mode}`, direction })),
+    redirected
+      // Without idempotence, librdkafka follows only to nodes that it knows.
+      .filter((direction) => mode !== 'default' || direction === 'out')
+      .map((direction) => ({ topic: `${name}-${mode}`, direction })),
   );
 }
 

@@ -186,7 +186,8 @@ function acknowledge(write: Write, produced: Produced, call: KafkaCall): Partiti
   const response = stored(write.partition, produced);
   if (write.sequence === null || identifyLibrary(call.principal) === null)
     call.services.node.fragileProducers.noteWrite(call.session);
-  const move = call.session.produceRedirects.findAnnouncement(write, write.sequence, call);
+  if (write.sequence !== null) return response;
+  const move = call.session.produceRedirects.findAnnouncement(write, call);
   return move === null ? response : { ...response, currentLeader: move.currentLeader };
 }
 

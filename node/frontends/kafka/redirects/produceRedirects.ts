@@ -1,10 +1,10 @@
 /**
  * Sends a producer to a partition's new leader, once per move (O9, ADR 0450). One per connection.
  *
- * librdkafka takes the new leader from a successful response. The other libraries need an error,
- * which only batches with sequence numbers get: any other would be overtaken before its retry.
- * franz-go gets none, since it alone can use sequence numbers without retrying. No response has an
- * address: a proxy may rewrite only those in Metadata.
+ * Batches with sequence numbers get an error: any other would be overtaken before its retry.
+ * franz-go gets none, since it alone can use sequence numbers without retrying. For other batches,
+ * librdkafka takes the new leader from a successful response, if it knows that node. No response
+ * has an address: a proxy may rewrite only those in Metadata.
  */
 import {
   BATCH_HEADER_BYTES,
@@ -78,15 +78,11 @@ export class ProduceRedirects {
    * Returns the move to announce with an acknowledgement, or null. The producer must have been here
    * for a while: a node that it has only just left would take it back without a flush (O7).
    */
-  findAnnouncement(
-    name: PartitionName,
-    batch: BatchSequence | null,
-    call: RedirectCall,
-  ): Move | null {
+  findAnnouncement(name: PartitionName, call: RedirectCall): Move | null {
     const { node, context } = call.services;
     const move = node.moves.find(name);
     if (move === null || !readsAnnouncements(call)) return null;
-    if (batch === null && !node.isCaughtUp(call.session)) return null;
+    if (!node.isCaughtUp(call.session)) return null;
     const nowMs = context.clock.monotonicMs();
     const atMs = this.#announceAtMs.get(move.tenure) ?? nowMs + DISAGREEMENT_MS_MAX;
     this.#announceAtMs.set(move.tenure, nowMs < atMs ? atMs : Infinity);
@@ -116,7 +112,7 @@ function readsAnnouncements(call: RedirectCall): boolean {
 
 function needsRejection(call: RedirectCall): boolean {
   const library = identifyLibrary(call.principal);
-  return library === 'java' || (library === 'librdkafka' && !readsAnnouncements(call));
+  return library === 'java' || library === 'librdkafka';
 }
 
 function isSameProducer(a: BatchSequence, b: BatchSequence): boolean {

@@ -92,10 +92,10 @@ describe('a producer', () => {
     expect(await client.sendAll(0, 1, 2)).toEqual([0, 0, 0]);
   });
 
-  test('of Java is rejected until it retries on the connection', async () => {
+  test.each([JAVA, 'librdkafka'])('of %s is rejected until it retries here', async (name) => {
     const { move, connect } = await start();
     await move();
-    const client = await connect(JAVA);
+    const client = await connect(name);
     expect(await client.sendAll(0, 1, 2, 0, 1, 2)).toEqual([MOVED, MOVED, MOVED, 0, 0, 0]);
     expect(await client.send(3)).toMatchObject({ errorCode: 0, baseOffset: END + 3 });
   });
@@ -110,19 +110,15 @@ describe('a producer', () => {
     },
   );
 
-  test.each([true, false])(
-    'of librdkafka is told in an acknowledgement (idempotent: %s)',
-    async (isIdempotent) => {
-      const { world, move, connect } = await start();
-      const currentLeader = await move();
-      const client = await connect('confluent-kafka-python');
-      const send = (sequence: number) => client.send(isIdempotent ? sequence : null);
-      expect(await send(0)).toMatchObject(SERVED);
-      await world.run(1000);
-      expect(await send(1)).toMatchObject({ errorCode: 0, currentLeader });
-      expect(await send(2)).toMatchObject(SERVED);
-    },
-  );
+  test('of librdkafka without idempotence is told in an acknowledgement', async () => {
+    const { world, move, connect } = await start();
+    const currentLeader = await move();
+    const client = await connect('confluent-kafka-python');
+    expect(await client.send(null)).toMatchObject(SERVED);
+    await world.run(1000);
+    expect(await client.send(null)).toMatchObject({ errorCode: 0, currentLeader });
+    expect(await client.send(null)).toMatchObject(SERVED);
+  });
 
   test('without idempotence is not told while its later batches wait for their turn', async () => {
     const { world, name, former, move, connect } = await start();
