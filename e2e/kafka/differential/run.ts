@@ -44,7 +44,10 @@ export async function runDifferential(run: Run, scenarios: readonly Scenario[]):
 async function runIn(setup: Setup, run: Run, scenarios: readonly Scenario[]): Promise<void> {
   const { installed } = run;
   const directory = path.join(run.directory, setup);
-  const cluster = await startWalrus(directory, SEGMENT_RECORDS, SETUPS[setup].walrus);
+  const variant = SETUPS[setup].walrus;
+  // Raw fetches go to every node in turn, and must not depend on when the balancer has run.
+  const settings = [...(variant.settings ?? []), '--redirect-kafka-clients=false'];
+  const cluster = await startWalrus(directory, SEGMENT_RECORDS, { ...variant, settings });
   run.onEnd(() => cluster.end());
   const brokers = await startKafka(directory, installed.java, SETUPS[setup].kafka);
   const [node = ''] = cluster.addresses;
