@@ -10,8 +10,7 @@ import type { Clock } from '../../base/system/clock.ts';
 import type { Disk } from '../../base/system/disk.ts';
 import type { ArenaSet } from './arenaSet.ts';
 import { PageLoader } from './pageLoader.ts';
-import type { ByteRange } from './pageLoader.ts';
-import type { Seek } from './seek.ts';
+import type { ByteRange, Seek } from './seek.ts';
 
 /** While a commit takes this long, a page that was evicted early could block for as long. */
 const SUSPECT_COMMIT_MS = 200;

@@ -4,7 +4,7 @@ import { PAGE_BYTES } from '../../base/system/disk.ts';
 import { KIB, MIB } from '../../base/units.ts';
 import type { ArenaSet } from './arenaSet.ts';
 import { ARENA_BYTES } from './geometry.ts';
-import type { Seek } from './seek.ts';
+import type { ByteRange, Seek } from './seek.ts';
 
 /** Loads are rounded to this. */
 const UNIT_BYTES = 64 * KIB;
@@ -21,12 +21,6 @@ const GENERATION_MS = 10_000;
 const GENERATION_BYTES = 256 * MIB;
 /** A reader at the tail needs only the way from the last index entry. Larger loads wait in line. */
 const URGENT_UNITS_MAX = 4;
-
-/** Addresses in the arenas. */
-export interface ByteRange {
-  readonly address: number;
-  readonly end: number;
-}
 
 interface Load extends PromiseWithResolvers<undefined> {
   readonly firstUnit: number;

@@ -30,7 +30,7 @@ import {
   SPARSE_FORMAT_VERSION,
 } from './geometry.ts';
 import type { JournalEntry } from './journalRecord.ts';
-import type { ByteRange } from './pageLoader.ts';
+import type { ByteRange } from './seek.ts';
 import { RecentWrites } from './recentWrites.ts';
 import { addBlock, type BlockRef, type ReplicaRecord } from './replicaRecord.ts';
 import type { ReplicaSummary } from './replicaSummary.ts';

@@ -4,17 +4,28 @@
  * device have the first run made in the thread pool (docs/adr/0345).
  */
 import { failureOf } from '../../base/system/operationRunner.ts';
-import type { ByteRange } from './pageLoader.ts';
-import type { StorageContext } from './storageContext.ts';
+import type { ArenaSet } from './arenaSet.ts';
+
+/** Addresses in the arenas. */
+export interface ByteRange {
+  readonly address: number;
+  readonly end: number;
+}
 
 /** Yields the ranges that it needs, and gets their bytes, or null if they cannot be read. */
 export type Seek<Result> = Generator<ByteRange, Result, Uint8Array | null>;
 
+interface Readers {
+  readonly arenas: Pick<ArenaSet, 'read'>;
+  /** See `DeviceReads`. */
+  readonly deviceReads: {
+    readonly isGuarded: boolean;
+    seekAside(range: ByteRange, seek: Seek<unknown>): never;
+  };
+}
+
 /** Runs a seek to its end, or interrupts a guarded reader if it needs the disk. */
-export function runSeek<Result>(
-  { arenas, deviceReads }: Pick<StorageContext, 'arenas' | 'deviceReads'>,
-  seek: Seek<Result>,
-): Result {
+export function runSeek<Result>({ arenas, deviceReads }: Readers, seek: Seek<Result>): Result {
   let step = seek.next();
   if (step.done !== true && deviceReads.isGuarded) deviceReads.seekAside(step.value, seek);
   while (step.done !== true) {

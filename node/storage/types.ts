@@ -11,7 +11,6 @@ import type { BufferSource } from '../../base/binary/bufferPool.ts';
 import type { WalrusError } from '../../base/errors.ts';
 import type { NodeId, Offset, SegmentId } from '../../base/units.ts';
 import type { DeviceReads } from './deviceReads.ts';
-import type { ScrubFile } from './scrubFile.ts';
 import type { Sliced } from '../../base/scheduling/sliced.ts';
 
 /** The identity of this disk. Two superblocks store it (I1, I2). */
@@ -230,7 +229,8 @@ export interface StorageEngine {
   readonly health: DiskHealth;
   /** DISK_FAILED or DISK_FULL while accepted data cannot be written; else null. */
   readonly problem: WalrusError | null;
-  readonly scrubFile: Pick<ScrubFile, 'found' | 'save'>;
+  /** See scrubFile.ts. */
+  readonly scrubFile: { readonly found: Uint8Array; save(bytes: Uint8Array): void };
   /** Lets a reader of old data wait for the disk without blocking the node. */
   readonly deviceReads: Pick<DeviceReads, 'attempt' | 'run'>;
   /**
