@@ -12,7 +12,8 @@ import { EXIT } from '../output/output.ts';
 import { offsetGapOf } from './offsetGapFlag.ts';
 
 const NOTHING_LOST =
-  'no records are known to be lost; a disk counts as lost only after `walrus cluster mark-disk-lost`';
+  'no records are known to be lost; a disk counts as lost only after `walrus cluster mark-disk-lost`. ' +
+  'For damaged records, see "The last copy is damaged" in docs/disaster-recovery.md';
 const NEXT_STEPS = [
   'Look for other copies first: see "Lost records" in docs/disaster-recovery.md.',
   'Add --yes to give them up permanently, so that consumers skip them. All other records are brought back.',
