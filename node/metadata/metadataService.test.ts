@@ -9,9 +9,16 @@ test('a proposal to a dead leader ends soon after the election, and its retry su
   const { parts, clock } = cluster.machines.find((machine) => machine !== leader)!;
   const propose = () =>
     cluster.settled(parts!.metadata.propose({ type: 'AllocateProducerIds', count: 1 }));
-  const startMs = clock!.monotonicMs();
+  // A split vote can make the election itself take twice as long.
+  const { currentTerm } = parts!.raft.standing;
+  let electedMs = NaN;
+  parts!.raft.onChange(() => {
+    const { standing } = parts!.raft;
+    const hasNewLeader = standing.leaderId !== null && standing.currentTerm > currentTerm;
+    if (hasNewLeader && Number.isNaN(electedMs)) electedMs = clock!.monotonicMs();
+  });
   cluster.crash(leader);
   await expect(propose()).rejects.toMatchObject({ code: 'TIMED_OUT' });
   expect(await propose()).toMatchObject({ ok: true });
-  expect(clock!.monotonicMs() - startMs).toBeLessThan(PROPOSE_TIMEOUT_MS / 2);
+  expect(clock!.monotonicMs() - electedMs).toBeLessThan(PROPOSE_TIMEOUT_MS / 4);
 });
