@@ -36,9 +36,13 @@ async function start() {
   return { cluster, stream, tails, segment: segment! };
 }
 
-test('the third replica lags by a few milliseconds, and is complete soon after the stream', async () => {
+// Small batches wait longer, for a message that they can share (docs/adr/0113).
+test.each([
+  { valueBytes: 5000, holdMs: HOLD_MS_MAX },
+  { valueBytes: 1, holdMs: SPARE_INTERVAL_MS },
+])('the third replica lags briefly, and is complete soon after the stream: %j', async (load) => {
   const { cluster, stream, tails } = await start();
-  expect(await stream(300)).toBeLessThanOrEqual(HOLD_MS_MAX + SLACK_MS);
+  expect(await stream(300, load.valueBytes)).toBeLessThanOrEqual(load.holdMs + SLACK_MS);
   await cluster.run(SPARE_INTERVAL_MS + SLACK_MS);
   expect(tails()).toEqual([600, 600, 600]);
 });
