@@ -3,9 +3,9 @@
  *
  * A program gets `SERVERS GROUP RACK TOPIC...`, where the rack may be empty. It reads the topics
  * from their start, and prints `read TOPIC VALUE PARTITION OFFSET`. If that loop ends, it prints
- * `crashed` and starts another consumer. For each input line `TOPIC VALUE...` it sends records whose
- * key is their value, and prints `acked TOPIC VALUE` or `failed TOPIC VALUE`. All other settings
- * are the client's defaults.
+ * `crashed` and starts another consumer. For each input line `TOPIC VALUE...` it sends records
+ * whose key is their value, and prints `acked TOPIC VALUE` or `failed TOPIC VALUE`. All other
+ * settings are the client's defaults.
  */
 import { createHash } from 'node:crypto';
 import fs from 'node:fs';

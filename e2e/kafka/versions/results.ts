@@ -8,8 +8,8 @@ export const SIDES = ['walrus', 'kafka', '0.7.0'] as const;
 export type Step = (typeof STEPS)[number];
 export type SideName = (typeof SIDES)[number];
 /**
- * Of a producer: an acknowledged record is `lost`, a record is `duplicated`, or a send has `failed`.
- * Of a consumer: its loop has `crashed`, it has `skipped` a record, or it leaves new ones
+ * Of a producer: an acknowledged record is `lost`, a record is `duplicated`, or a send has
+ * `failed`. Of a consumer: its loop has `crashed`, it has `skipped` a record, or it leaves new ones
  * `uncommitted`. `stalled`: no new record gets through some partition.
  */
 export type Symptom =
