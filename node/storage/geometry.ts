@@ -56,10 +56,13 @@ export function blockBytes(blockClass: number): number {
   return BLOCK_CLASS_BYTES[blockClass] ?? (blockClass - CHUNK_CLASS + 1) * CHUNK_BYTES;
 }
 
-/** A replica's next block is at most this many times what it holds. Less takes more blocks. */
-const GROWTH_FACTOR = 2;
-/** That of a copy, since a merged segment may keep its unused space for years. */
-const COPY_GROWTH_FACTOR = 1 / 2;
+/** A replica's next block is at most this part of what it holds. Less takes more blocks. */
+const GROWTH_FACTOR = 1 / 2;
+/**
+ * From this size on, it takes blocks of 128 KiB anyway, as each block costs a write to the catalog.
+ * A copy does not, since a merged segment may keep its unused space for years.
+ */
+const SMALLEST_BLOCKS_BYTES = 64 * KIB;
 /** Smaller blocks would lose more at their ends than they save. */
 const FRAMES_PER_BLOCK_MIN = 4;
 
@@ -71,11 +74,12 @@ interface GrowingReplica {
 
 /** The class of a replica's next block, which must have `neededBytes` for its first frame. */
 export function nextBlockClass(replica: GrowingReplica, neededBytes: number): number {
-  const bytesMax = replica.heldBytes * (replica.isCopy ? COPY_GROWTH_FACTOR : GROWTH_FACTOR);
+  const { heldBytes, isCopy } = replica;
+  const floorClass = isCopy || heldBytes < SMALLEST_BLOCKS_BYTES ? 0 : 1;
   let blockClass = Math.min(replica.blockCount, CHUNK_CLASS);
   while (
-    blockClass > 0 &&
-    blockBytes(blockClass) > bytesMax &&
+    blockClass > floorClass &&
+    blockBytes(blockClass) > heldBytes * GROWTH_FACTOR &&
     blockBytes(blockClass - 1) >= FRAMES_PER_BLOCK_MIN * neededBytes
   )
     blockClass -= 1;
@@ -83,16 +87,23 @@ export function nextBlockClass(replica: GrowingReplica, neededBytes: number): nu
   return blockClass;
 }
 
+/** What a replica of small batches holds with each block that is smaller than a chunk. */
+function listSmallSizes(): number[] {
+  const sizes: number[] = [];
+  for (let heldBytes = 0; ; sizes.push(heldBytes)) {
+    const blockClass = nextBlockClass({ blockCount: sizes.length, heldBytes, isCopy: false }, 0);
+    if (blockClass === CHUNK_CLASS) return sizes;
+    heldBytes += blockBytes(blockClass);
+  }
+}
+
+const SMALL_SIZES = listSmallSizes();
+const SMALL_BYTES = Math.max(...SMALL_SIZES);
+
 /** About what a replica with so many bytes of small batches takes on its disk. */
 export function replicaBytes(sizeBytes: number): number {
-  let heldBytes = 0;
-  for (let blockCount = 0; ; blockCount += 1) {
-    const blockClass = nextBlockClass({ blockCount, heldBytes, isCopy: false }, 0);
-    if (blockClass === CHUNK_CLASS)
-      return heldBytes + Math.ceil((sizeBytes - heldBytes) / CHUNK_BYTES) * CHUNK_BYTES;
-    heldBytes += blockBytes(blockClass);
-    if (sizeBytes <= heldBytes) return heldBytes;
-  }
+  if (sizeBytes <= SMALL_BYTES) return SMALL_SIZES.find((each) => each >= sizeBytes) ?? SMALL_BYTES;
+  return SMALL_BYTES + Math.ceil((sizeBytes - SMALL_BYTES) / CHUNK_BYTES) * CHUNK_BYTES;
 }
 
 /** The place of a position in a replica's log. */
