@@ -180,37 +180,43 @@ describe('a damaged replica of an open segment', () => {
   });
 
   // Without a checkpoint, the start finds the damage. With one, the recovery's copy does.
-  test.each([2, 18])('with tail %i is no evidence: a recovery waits for the others', async (tail) => {
-    const scenario = await Scenario.start({});
-    await scenario.write(15);
-    await scenario.cluster.run(500);
-    const segment = scenario.segment();
-    const leader = scenario.leader();
-    const [victim, lagging] = scenario.followers() as [Machine, Machine];
-    scenario.cluster.network.cut(leader.address, lagging.address);
-    await scenario.write(3);
-    const spot = batchSpots(victim, segment.segmentId)[2]!;
-    scenario.cluster.kill(victim);
-    scenario.cluster.kill(leader);
-    rotHeader(victim, spot);
-    if (tail === 2) victim.disk.remove(CHECKPOINT_PATH);
-    scenario.cluster.network.heal();
-    scenario.cluster.start(victim);
-    await scenario.cluster.run(6000);
-    expect(victim.parts!.host.replica(segment.segmentId)?.tail).toBe(tail);
-    expect(scenario.segment()).toMatchObject({ segmentId: segment.segmentId, state: 'RECOVERING' });
-    scenario.cluster.start(leader);
-    await scenario.write(1);
-    await scenario.cluster.run(2000);
-    const sealed = scenario.segments(scenario.metadataLeader())[0]!;
-    expect(sealed.endOffset).toBe(18);
-    const isDone = (): boolean =>
-      scenario.cluster.machines.every((machine) => isWhole(machine, sealed));
-    await scenario.cluster.runUntil(isDone, 40_000);
-    for (const machine of scenario.cluster.machines) {
-      expect(scenario.read(machine)).toEqual(values(19));
-    }
-  });
+  test.each([2, 18])(
+    'with tail %i is no evidence: a recovery waits for the others',
+    async (tail) => {
+      const scenario = await Scenario.start({});
+      await scenario.write(15);
+      await scenario.cluster.run(500);
+      const segment = scenario.segment();
+      const leader = scenario.leader();
+      const [victim, lagging] = scenario.followers() as [Machine, Machine];
+      scenario.cluster.network.cut(leader.address, lagging.address);
+      await scenario.write(3);
+      const spot = batchSpots(victim, segment.segmentId)[2]!;
+      scenario.cluster.kill(victim);
+      scenario.cluster.kill(leader);
+      rotHeader(victim, spot);
+      if (tail === 2) victim.disk.remove(CHECKPOINT_PATH);
+      scenario.cluster.network.heal();
+      scenario.cluster.start(victim);
+      await scenario.cluster.run(6000);
+      expect(victim.parts!.host.replica(segment.segmentId)?.tail).toBe(tail);
+      expect(scenario.segment()).toMatchObject({
+        segmentId: segment.segmentId,
+        state: 'RECOVERING',
+      });
+      scenario.cluster.start(leader);
+      await scenario.write(1);
+      await scenario.cluster.run(2000);
+      const sealed = scenario.segments(scenario.metadataLeader())[0]!;
+      expect(sealed.endOffset).toBe(18);
+      const isDone = (): boolean =>
+        scenario.cluster.machines.every((machine) => isWhole(machine, sealed));
+      await scenario.cluster.runUntil(isDone, 40_000);
+      for (const machine of scenario.cluster.machines) {
+        expect(scenario.read(machine)).toEqual(values(19));
+      }
+    },
+  );
 });
 
 test('a starting node does not bring back a replica that only its old metadata has', async () => {

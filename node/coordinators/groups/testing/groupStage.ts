@@ -102,10 +102,7 @@ export class GroupStage {
     assert(this.nodeId !== old, 'Another node must coordinate the group');
   }
 
-  async join(
-    member: Partial<Claim> = {},
-    { sessionTimeoutMs = SESSION_MS } = {},
-  ): Promise<Claim> {
+  async join(member: Partial<Claim> = {}, { sessionTimeoutMs = SESSION_MS } = {}): Promise<Claim> {
     const claim = { ...this.outsider, ...member };
     const protocols = [{ name: 'range', metadata: SUBSCRIPTION }];
     const request = { ...claim, sessionTimeoutMs, protocolType: 'consumer', protocols };
