@@ -1,7 +1,7 @@
 /**
  * Damaged copies on simulated clusters: found, not served, not believed, and recreated (D1, S2).
  */
-import { describe, expect, test } from '@jest/globals';
+import { describe, expect, jest, test } from '@jest/globals';
 import { isWalrusError } from '../../base/errors.ts';
 import { batchSpots, forgeBatch, rotBody, rotHeader } from '../sim/copyRot.ts';
 import type { Machine } from '../sim/simCluster.ts';
@@ -272,4 +272,29 @@ test('the scrub continues after a restart, and keeps the age of its oldest check
   expect(ageMs()).toBeGreaterThan(3000);
   await cluster.run(3000);
   expect(ageMs()).toBeLessThan(1500);
+});
+
+test('restarts do not hide damage in a last copy: the scrub checks it first', async () => {
+  const scenario = await Scenario.start({ nodeCount: 1, metadataVoters: 1, maxSegmentEntries: 2 });
+  await scenario.write(40);
+  const { cluster } = scenario;
+  const machine = cluster.machines[0]!;
+  const [rotten] = scenario.segments(machine).slice(10);
+  rotBody(machine, batchSpots(machine, rotten!.segmentId)[0]!);
+  await cluster.runUntil(() => isDamaged(machine), 10_000);
+  machine.parts!.scrub.stop(); // saves a progress beyond it
+  await cluster.run(500);
+  for (let start = 0; start < 2; start += 1) {
+    cluster.kill(machine);
+    cluster.start(machine);
+    await cluster.runUntil(() => machine.parts !== null, 5000);
+  }
+  const { storage } = machine.parts!;
+  expect(storage.scrubFile.suspects()).toEqual([rotten!.segmentId]);
+  expect(storage.damaged()).toEqual([]); // a start does not notice it
+  const others = storage.replicas().filter(({ segmentId }) => segmentId !== rotten!.segmentId);
+  const scrubs = others.map((replica) => jest.spyOn(replica, 'scrub'));
+  await cluster.runUntil(() => isDamaged(machine), 10_000);
+  expect(storage.damaged()).toEqual([rotten!.segmentId]);
+  expect(scrubs.flatMap(({ mock }) => mock.calls)).toEqual([]);
 });

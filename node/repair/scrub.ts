@@ -35,6 +35,8 @@ export class Scrub {
   /** How many passes are complete, for tests. */
   passCount = 0;
   #queue: SegmentId[] = [];
+  /** So many at its end come out of turn, because they were damaged before a restart. */
+  #suspectCount = 0;
   /** Where the next piece of the first segment in the queue begins; null at its base. */
   #at: Offset | null = null;
   #timer: Timer | null = null;
@@ -66,10 +68,12 @@ export class Scrub {
 
   /** Continues where the last process stopped. */
   #beginPass(): void {
-    const { metadata, diskId, clock } = this.#options;
+    const { metadata, diskId, clock, storage } = this.#options;
     const { nextId } = this.#progress;
     const ids = [...(metadata.state.segmentsByDisk.get(diskId) ?? [])];
-    this.#queue = ids.filter((id) => id >= nextId).sort((a, b) => b - a);
+    const suspects = storage.scrubFile.suspects();
+    this.#queue = [...ids.filter((id) => id >= nextId).sort((a, b) => b - a), ...suspects];
+    this.#suspectCount = suspects.length;
     this.#at = null;
     this.#progress.advance(nextId, clock.wallMs());
     this.#scheduleNextStep({ bytes: 0, elapsedMs: 0 });
@@ -109,7 +113,7 @@ export class Scrub {
 
   /** Verifies the next piece; returns how many bytes were read. */
   #verify(segmentId: SegmentId): number {
-    const { metadata, host, diskId } = this.#options;
+    const { metadata, host, diskId, storage } = this.#options;
     const segment = metadata.state.segments.get(segmentId);
     const replica = host.replica(segmentId);
     const isSealedHere = segment?.state === 'SEALED' && isMember(segment, diskId);
@@ -121,6 +125,7 @@ export class Scrub {
       const at = this.#at ?? replica.baseOffset;
       const { bytes, nextOffset } = checkPiece(replica, segment, at);
       this.#at = nextOffset;
+      if (nextOffset >= replica.tail) storage.scrubFile.noteIntact(segmentId);
       if (nextOffset >= replica.tail || nextOffset === at) this.#nextCopy();
       return bytes.length;
     } catch (error) {
@@ -134,7 +139,8 @@ export class Scrub {
     const { clock } = this.#options;
     const doneId = this.#queue.pop() ?? 0;
     this.#at = null;
-    this.#progress.advance(doneId + 1, clock.wallMs());
+    if (this.#suspectCount > 0) this.#suspectCount -= 1;
+    else this.#progress.advance(doneId + 1, clock.wallMs());
     if (clock.monotonicMs() - this.#savedMs >= SAVE_INTERVAL_MS) this.#save();
   }
 }

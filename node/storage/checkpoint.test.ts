@@ -177,6 +177,23 @@ test('a sealed replica that a reader has found damaged stays so after a restart'
   expect(world.crash().damaged()).toEqual([1]);
 });
 
+test('damage that a start cannot find leaves a suspect, until the scrub has read it', () => {
+  const world = new StorageWorld();
+  world.create(1);
+  append(world, 1, 3);
+  sealAll(world);
+  world.replica(1).condemn('a read has failed');
+  for (let start = 0; start < 2; start += 1) {
+    sealAll(world);
+    world.clock.advance(1500);
+    expect(world.crash().damaged()).toEqual([]);
+    expect(world.engine.scrubFile.suspects()).toEqual([1]);
+  }
+  world.engine.scrubFile.noteIntact(world.replica(1).segmentId);
+  world.clock.advance(1500);
+  expect(world.crash().scrubFile.suspects()).toEqual([]);
+});
+
 describe.each([5, 20])('with %i sealed replicas, a start', (sealedCount) => {
   function aged(): StorageWorld {
     const world = new StorageWorld();

@@ -179,6 +179,10 @@ export class Checkpoint {
     return this.#table.openIds;
   }
 
+  get damagedIds(): ReadonlySet<number> {
+    return this.#table.damagedIds;
+  }
+
   /** Records how far a replica is written, at once if that is synced. */
   note(summary: ReplicaSummary, isSynced: boolean): void {
     if (isSynced) {

@@ -142,7 +142,7 @@ export class Engine implements StorageEngine {
     const replicaRecords = recordsOf(this.#replicas);
     const commit = new GroupCommit({ queue, catalog, journal, clock, sync, replicaRecords });
     commit.onHealthChange = (health) => this.#onHealthChange(health);
-    this.scrubFile = new ScrubFile(disk, commit);
+    this.scrubFile = new ScrubFile(disk, commit, checkpoint);
     const epoch = { boot: 0, count: 0 };
     const deviceReads = new DeviceReads(disk, arenas, clock, commit.syncTimes);
     this.#context = {

@@ -84,9 +84,17 @@ function scan(context: StorageContext, replica: StoredReplica, options: ScanOpti
   }
   // With syncs, whatever was not proven has been written again, which touches its arena.
   if (!options.isSynced) for (const { address } of blocks) arenas.touch(address);
-  const found = log.summarize();
-  if (found)
-    checkpoint.note(found, true); // it is written after the start's sync
-  else checkpoint.forget(segmentId);
+  noteFound(context, log, summary);
   return result.needsMark;
+}
+
+/** It is written after the start's sync. A scan reads only the end, so it disproves no damage. */
+function noteFound(
+  { checkpoint }: StorageContext,
+  log: ReplicaLog,
+  before: ReplicaSummary | null,
+): void {
+  const found = log.summarize();
+  if (!found) checkpoint.forget(log.record.segmentId);
+  else checkpoint.note(before?.state === 'damaged' ? { ...found, state: 'damaged' } : found, true);
 }

@@ -22,7 +22,7 @@ export const SUMMARY_BYTES = 64;
 
 /**
  * `open`: more frames may follow. `sealed`: none do, and the replica has all of its segment.
- * `damaged`: it was found to be, so a start looks at it again.
+ * `damaged`: it was found to be, so a start and then the scrub look at it again.
  */
 const STATES = ['open', 'sealed', 'damaged'] as const;
 export type SummaryState = (typeof STATES)[number];

@@ -22,6 +22,7 @@ export interface PageRun {
 export class SummaryTable {
   /** The segments whose summaries are open. */
   readonly openIds = new Set<number>();
+  readonly damagedIds = new Set<number>();
   readonly #seed: number;
   /** By segment. */
   readonly #positions = new Map<number, number>();
@@ -75,6 +76,8 @@ export class SummaryTable {
     this.#positions.set(segmentId, at);
     if (state === 'open') this.openIds.add(segmentId);
     else this.openIds.delete(segmentId);
+    if (state === 'damaged') this.damagedIds.add(segmentId);
+    else this.damagedIds.delete(segmentId);
   }
 
   /** The slot is not erased: what it describes is gone from the catalog. */
@@ -83,6 +86,7 @@ export class SummaryTable {
     if (at !== undefined) this.#freePositions.push(at);
     this.#positions.delete(segmentId);
     this.openIds.delete(segmentId);
+    this.damagedIds.delete(segmentId);
   }
 
   /** Returns the pages that have changed since the last call. */

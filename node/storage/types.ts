@@ -230,7 +230,12 @@ export interface StorageEngine {
   /** DISK_FAILED or DISK_FULL while accepted data cannot be written; else null. */
   readonly problem: WalrusError | null;
   /** See scrubFile.ts. */
-  readonly scrubFile: { readonly found: Uint8Array; save(bytes: Uint8Array): void };
+  readonly scrubFile: {
+    readonly found: Uint8Array;
+    suspects(): SegmentId[];
+    noteIntact(id: SegmentId): void;
+    save(bytes: Uint8Array): void;
+  };
   /** Lets a reader of old data wait for the disk without blocking the node. */
   readonly deviceReads: Pick<DeviceReads, 'attempt' | 'run'>;
   /**
