@@ -112,3 +112,22 @@ test('a node without a leader confirms its boot only with a leader that answers 
   await entry.confirm(LEADERLESS);
   expect(asked).toHaveLength(5);
 });
+
+test.each([
+  [{}, []],
+  [{ version: '0' }, ['leader:6001']],
+  [{ clientAddress: 'old:9092' }, ['leader:6001']],
+])('a boot that an earlier process has registered with %j asks %j', async (earlier, expected) => {
+  const { clock, asked, entry } = entryWith([], {});
+  const identity = { nodeId: 1, diskId: 'd', bootEpoch: 2, bootNonce: 'n' } as DiskIdentity;
+  const own = { diskId: 'd', peerAddress: SELF, clientAddress: '', httpAddress: '', version: '1' };
+  const state = {
+    nodes: { get: () => (asked.length > 0 ? own : { ...own, ...earlier }) },
+    disks: new Map([['d', { ...identity, state: 'REGISTERED' }]]),
+    hosts: new Map(),
+  };
+  const metadata = { state, leaderAddress: 'leader:6001' } as unknown as MetadataService;
+  const admission = { isAdmitted: true, over: Promise.resolve() };
+  expect(await outcomeOf(clock, entry.register({ identity, metadata, admission }))).toBe('found');
+  expect(asked).toEqual(expected);
+});

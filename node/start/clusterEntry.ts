@@ -246,11 +246,16 @@ export class ClusterEntry {
     clock.setTimer(HOST_RETRY_MS, () => void this.#announceHost(registrant));
   }
 
+  /** An earlier process may have registered this boot, with other addresses or another version. */
   #isKnown({ metadata, identity }: Registrant): boolean {
+    const { addresses, version } = this.#options;
     const node = metadata.state.nodes.get(identity.nodeId);
     return (
       isBootRegistered(metadata.state, identity) &&
-      node?.peerAddress === this.#options.addresses.peer
+      node?.peerAddress === addresses.peer &&
+      node.clientAddress === addresses.client &&
+      node.httpAddress === addresses.http &&
+      node.version === version
     );
   }
 
