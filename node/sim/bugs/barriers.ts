@@ -15,6 +15,8 @@ export const MANAGER = 'node/segments/lead/segmentManager.ts';
 
 /** How the loss of acknowledged records shows: the offset has another record, or none. */
 export const LOSS: PlantedBug['foundBy'] = ['AcknowledgedNotLost', 'OffsetNeverReused'];
+/** The checkpoint usually exposes a missing sync before a reader misses the record. */
+export const NOT_DURABLE: PlantedBug['foundBy'] = [...LOSS, 'PowerCutIsNoDamage'];
 
 /**
  * Barriers that safety does not depend on: the clock of the lease, and what a member's metadata

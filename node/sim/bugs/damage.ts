@@ -1,5 +1,5 @@
 /** Planted bugs of the rules about damaged copies. */
-import { LOSS, HOST } from './barriers.ts';
+import { LOSS, NOT_DURABLE, HOST } from './barriers.ts';
 import type { PlantedBug } from './types.ts';
 
 export const DAMAGE_BUGS: readonly PlantedBug[] = [
@@ -61,7 +61,7 @@ export const DAMAGE_BUGS: readonly PlantedBug[] = [
     focus: 'failedSync',
     rule: 'W3',
     what: 'a restart syncs what a failed sync left in the page cache, without writing it again, and counts it as durable',
-    foundBy: LOSS,
+    foundBy: NOT_DURABLE,
     seeds: 20,
     knownSeed: 1,
     changes: [
@@ -78,7 +78,7 @@ export const DAMAGE_BUGS: readonly PlantedBug[] = [
     focus: 'journaledWrites',
     rule: 'J1',
     what: 'the journal frees records whose data is only in memory',
-    foundBy: LOSS,
+    foundBy: NOT_DURABLE,
     seeds: 10,
     changes: [
       {
@@ -98,7 +98,7 @@ export const DAMAGE_BUGS: readonly PlantedBug[] = [
     focus: 'directWrites',
     rule: 'W3',
     what: 'a write that bypasses the page cache counts as durable without a sync',
-    foundBy: LOSS,
+    foundBy: NOT_DURABLE,
     seeds: 20,
     changes: [
       {

@@ -1,6 +1,7 @@
 /** Planted bugs of the write path (W1-W6): acknowledging, the lease, the ensemble, idempotence. */
 import {
   LOSS,
+  NOT_DURABLE,
   RECEIVER,
   LEADER,
   LEASE_NOT_CHECKED,
@@ -18,7 +19,7 @@ export const WRITE_PATH_BUGS: readonly PlantedBug[] = [
     focus: 'powerFailureAtAcknowledgement',
     rule: 'W3',
     what: 'the leader and the members count written but unsynced records as durable',
-    foundBy: LOSS,
+    foundBy: NOT_DURABLE,
     seeds: 20,
     changes: [
       {
@@ -209,7 +210,7 @@ export const WRITE_PATH_BUGS: readonly PlantedBug[] = [
     focus: 'powerFailureAtAcknowledgement',
     rule: 'W3',
     what: 'data is acknowledged in a file whose directory entry is not synced',
-    foundBy: [...LOSS, 'CopiesWhole'],
+    foundBy: [...NOT_DURABLE, 'CopiesWhole'],
     seeds: 40,
     knownSeed: 2,
     changes: [
