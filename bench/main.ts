@@ -11,6 +11,7 @@ import { installNativeCrc32c } from '../node/io/nativeCrc32c.ts';
 import { runEveryday } from './everyday/everyday.ts';
 import { runHeadline } from './headline/headline.ts';
 import { ROOT, versionOf } from './headline/sides.ts';
+import { AGED } from './items/aged.ts';
 import { EMBEDDED_ITEMS } from './items/embedded.ts';
 import { FIRST_RECORD } from './items/firstRecord.ts';
 import { FLEET_ITEMS } from './items/fleet.ts';
@@ -30,6 +31,7 @@ const SCALE_OUT = new ScaleOut();
 const ITEMS: readonly BenchItem[] = [
   ...EMBEDDED_ITEMS,
   FIRST_RECORD,
+  AGED,
   SCALE_OUT,
   ...FLEET_ITEMS,
   ...SPOOL_ITEMS,
