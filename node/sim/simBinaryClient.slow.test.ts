@@ -255,6 +255,7 @@ describe('binary clients of a cluster', () => {
     await at.wait(clients[0]!.call(APIS.CreateTopic, { name: 't', ...TOPIC }));
     for (let i = 0; i < 20; i += 5)
       await produceAll(at, clients[0]!, [i, i + 1, i + 2, i + 3, i + 4]);
+    await at.cluster.run(3000); // a member that has missed the end of a segment reads it too
     const requested: number[] = [];
     for (const { parts } of at.machines) {
       const rpc = parts!.rpc;

@@ -81,7 +81,7 @@ export class Consumer {
   readonly #options: ConsumeOptions;
   readonly #stop = new AbortController();
   #failureCount = 0;
-  /** A commit ends by itself, and its failure must be reported. */
+  /** A commit always ends, and its failure must be reported. */
   #isCommitting = false;
 
   /** @throws {WalrusError} INVALID_CONFIG */
