@@ -23,10 +23,10 @@ const FRAME_BYTES = frameBytes(makeBatch(BASE, BATCH).length);
 const BATCHES_PER_BLOCK = Math.floor((BLOCK_SPAN - BLOCK_DATA_START) / FRAME_BYTES);
 
 /** The sequence number of the first such block. */
-const FIRST_LARGE = 8;
+const FIRST_LARGE = 24;
 
 /** Batches in blocks of every class; times go up and down. */
-function filled(batchCount = 3 * BATCHES_PER_BLOCK): StorageWorld {
+function filled(batchCount = 4 * BATCHES_PER_BLOCK): StorageWorld {
   const world = new StorageWorld(1, NO_FAULTS);
   world.create(1, BASE);
   for (let i = 0; i < batchCount; i += 1) append(world, i);
@@ -116,7 +116,7 @@ test('a log keeps an index in memory only for blocks without a mark', () => {
   const world = filled();
   const { index } = world.log(1);
   expect(index.count).toBe(0);
-  append(world, 3 * BATCHES_PER_BLOCK);
+  append(world, 4 * BATCHES_PER_BLOCK);
   expect(index.count).toBe(1);
   expect(unread(world)).toEqual([]);
 });

@@ -30,7 +30,7 @@ test('3 MB in batches of 16 kB take less than a fifth more', () => {
 test.each([
   [100, 27],
   [16 * KIB, 23],
-  [300 * KIB, 3],
+  [200_000, 3],
 ])('with frames of %d bytes, a large replica has %d small blocks', (frameBytes, count) => {
   expect(grow(64 * MIB, frameBytes).filter((each) => each < CHUNK_CLASS)).toHaveLength(count);
 });

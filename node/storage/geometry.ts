@@ -77,7 +77,10 @@ export function nextBlockClass(replica: GrowingReplica, neededBytes: number): nu
   const { heldBytes, isCopy } = replica;
   const floorClass = isCopy || heldBytes < SMALLEST_BLOCKS_BYTES ? 0 : 1;
   let blockClass = Math.min(replica.blockCount, CHUNK_CLASS);
+  // Large batches are usually part of a stream, which only chunks let bypass the page cache.
+  const isStream = !isCopy && neededBytes > blockBytes(1);
   while (
+    !isStream &&
     blockClass > floorClass &&
     blockBytes(blockClass) > heldBytes * GROWTH_FACTOR &&
     blockBytes(blockClass - 1) >= FRAMES_PER_BLOCK_MIN * neededBytes
