@@ -120,8 +120,9 @@ test('after a restart, one rollover returns a busy partition to its advertised l
   world.cluster.start(machine);
   await world.run(20_000);
   expect(segment().segmentId).toBe(segmentId);
+  const nextId = world.metadata.nextSegmentId; // a change of leader epochs has used up an id
   for (let i = 0; i < 18; i += 1) await produce().then(() => world.run(1000));
-  expect(segment()).toMatchObject({ segmentId: segmentId + 1, leader: { nodeId: machine.nodeId } });
+  expect(segment()).toMatchObject({ segmentId: nextId, leader: { nodeId: machine.nodeId } });
 });
 
 test('sequential round trips between nodes are as docs/benchmarks.md says', async () => {
