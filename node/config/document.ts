@@ -66,7 +66,7 @@ Retention deletes whole sealed segments, oldest first, when either limit is reac
   (about 160 MiB of 10 GiB; less if it leads over five partitions). The last two never reduce it below 16 MiB.
 - **Space** is released within seconds, even on a full disk or for an idle topic: USED in \`walrus node list\` falls, but files do not shrink.
   FREE counts all freed blocks except 4 MiB of each small size. A batch must fit into one block, so a disk with only small free blocks rejects large batches.
-- **Overhead**: a replica grows by blocks of 16 KiB to 4 MiB. With small batches, it takes at most three times its size: 1.6 MiB for 1.2 MiB. From 64 MiB,
+- **Overhead**: a replica grows by blocks of 16 KiB to 4 MiB. With small batches, the unused space is at most half its size, or 128 KiB. From 64 MiB,
   the overhead is at most about 6%. \`--retention-bytes\` and \`walrus topic list\` count records; USED and \`DISK_FULL\` count blocks.
 - **Clocks**: retention follows the majority of the nodes' clocks, including any error they share.
 - **Lagging consumers** resume at the log start offset and [learn how many records they missed](client.md#records-that-are-gone-or-cannot-be-read). For \`GET\`, the node logs the gap.
