@@ -292,7 +292,8 @@ export const WRITE_PATH_BUGS: readonly PlantedBug[] = [
     rule: 'idempotence',
     what: 'a new leader takes the state of a replay point, without the batches after it',
     foundBy: ['ProducerKnown', 'ProducerOrder', 'Progress'],
-    seeds: 40,
+    seeds: 250,
+    knownSeed: 79,
     changes: [
       {
         file: 'node/replication/producerFolds.ts',
