@@ -91,7 +91,13 @@ async function startWalrus(directory: string): Promise<Side> {
       while (!(await node.isReady())) await delay(20);
     },
   }));
-  return { addresses: cluster.addresses, servers, remove: () => cluster.remove() };
+  const remove = (): Promise<void> =>
+    cluster.remove().catch((error: unknown) => {
+      // The launcher takes the probe's kills for crashes.
+      const { failures } = cluster;
+      if (failures.length === 0 || failures.some((each) => !each.includes('SIGKILL'))) throw error;
+    });
+  return { addresses: cluster.addresses, servers, remove };
 }
 
 async function startKafka(directory: string): Promise<Side> {
