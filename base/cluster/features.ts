@@ -117,6 +117,8 @@ export const FEATURES = {
   storageQuotas: 9,
   /** Also ACLs for subjects. */
   schemaRegistry: 9,
+  /** Groups leave a node when its decommission begins. All nodes must agree on where they go. */
+  groupEvacuation: 9,
 } as const;
 
 export type Feature = keyof typeof FEATURES;

@@ -18,6 +18,7 @@ import { ShareSessions } from '../coordinators/shares/shareSessions.ts';
 import { Transactions } from '../coordinators/transactions/transactions.ts';
 import { AppendQueues } from '../log/append/appendQueues.ts';
 import { Appender } from '../log/append/appender.ts';
+import { COUNT_FRAGILE_PRODUCERS } from '../../protocol/peer/nodeFacts.ts';
 import { FragileProducers } from '../log/append/fragileProducers.ts';
 import { Handovers } from '../log/append/handovers.ts';
 import { serveLeaderProducers } from '../log/append/leaderProducers.ts';
@@ -141,7 +142,10 @@ export class Backend {
     this.traffic = new ClusterTraffic(context);
     this.sizes = new TopicSizes(context);
     this.handovers = new Handovers(context, this.#queues);
-    this.fragileProducers = new FragileProducers(context);
+    this.fragileProducers = new FragileProducers(context.clock);
+    context.parts.rpc.handle(COUNT_FRAGILE_PRODUCERS, () => ({
+      count: this.fragileProducers.countActive() + Number(this.coordinator.isExpectedByMembers),
+    }));
     const deadLetters = new DeadLetters(context, this.appender, authorizer);
     this.shares = new LocalShares(reading, this.fetcher, deadLetters);
     this.shareSessions = new ShareSessions(this.shares);

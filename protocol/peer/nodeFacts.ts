@@ -51,7 +51,7 @@ export const REACHED_BOUNDS = apiOf({
   response: struct({ names: list(text) }),
 });
 
-/** CountFragileProducers, from feature level 8: the connections that a decommission waits for. */
+/** CountFragileProducers, from feature level 8: a decommission waits while this is above zero. */
 export const COUNT_FRAGILE_PRODUCERS = apiOf({
   apiKey: INTERNAL_API_KEY_MIN + 231,
   name: 'CountFragileProducers',

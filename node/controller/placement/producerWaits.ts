@@ -1,4 +1,7 @@
-/** Keeps an emptied node in the cluster while fragile producers write through it (ADR 0450). */
+/**
+ * Keeps an emptied node in the cluster while fragile producers write through it, or the members of
+ * its former groups may not know their new coordinator (ADR 0450).
+ */
 import { supports } from '../../../base/cluster/features.ts';
 import { isWalrusError } from '../../../base/errors.ts';
 import type { Clock } from '../../../base/system/clock.ts';

@@ -7,6 +7,7 @@
  * - A member learns of a generation or an assignment only once it is stored.
  * - A member is excluded only once this node has confirmed that it is still the coordinator.
  */
+import { supports } from '../../../base/cluster/features.ts';
 import type { Timer } from '../../../base/system/clock.ts';
 import { WalrusError, isWalrusError } from '../../../base/errors.ts';
 import { quoted } from '../../../base/text/quoting.ts';
@@ -42,6 +43,8 @@ const PASS_MS = 1000;
 const SWEEP_MS = 60_000;
 /** How long a group without members keeps its coordinator. */
 const EMPTY_MS = 60_000;
+/** By default, every member sends a heartbeat within this time, and so learns of a move. */
+export const MOVE_NOTICE_MS = 6500;
 /** How often a commit is tried when its offsets or coordinator have changed meanwhile. */
 const COMMIT_ATTEMPTS_MAX = 5;
 /** How many groups are released at once. */
@@ -68,6 +71,8 @@ export class GroupCoordinator {
   #timer: Timer | null = null;
   #sweepTimer: Timer | null = null;
   #isStopped = false;
+  /** When this node last sent the members of a group away. */
+  #movedMs = Number.NEGATIVE_INFINITY;
 
   constructor(context: ServerContext, expiry: GroupExpiry) {
     this.#context = context;
@@ -83,9 +88,36 @@ export class GroupCoordinator {
     return this.#context.parts.metadata.state;
   }
 
+  /** The nodes that may coordinate groups. Those that drain or leave do only if no other can. */
+  #eligibleNodeIds(): NodeId[] {
+    const { drain, health, self, session } = this.#context.parts;
+    const { stayingNodeIds, aliveNodeIds } = session;
+    const isOut = (drain.isDraining || health.isDegraded(self.nodeId)) && drain.hasSuccessor;
+    const able = [...(stayingNodeIds.size > 0 ? stayingNodeIds : aliveNodeIds)].filter(
+      (id) => !isOut || id !== self.nodeId,
+    );
+    const kept = able.filter((id) => !this.#isDecommissioned(id));
+    return kept.length > 0 ? kept : able;
+  }
+
+  #isDecommissioned(id: NodeId): boolean {
+    return this.#metadata.leavingNodes.has(id) && supports(this.#metadata, 'groupEvacuation');
+  }
+
   get #isLeaving(): boolean {
     const { drain, health, self } = this.#context.parts;
-    return (drain.isDraining || health.isDegraded(self.nodeId)) && drain.hasSuccessor;
+    if (drain.isDraining || health.isDegraded(self.nodeId)) return drain.hasSuccessor;
+    return this.#isDecommissioned(self.nodeId) && !this.#eligibleNodeIds().includes(self.nodeId);
+  }
+
+  /** Whether members may still take this node for their coordinator. A decommission waits for that. */
+  get isExpectedByMembers(): boolean {
+    if (!supports(this.#metadata, 'groupEvacuation')) return false;
+    return this.#hasMembers || this.#context.clock.monotonicMs() < this.#movedMs + MOVE_NOTICE_MS;
+  }
+
+  get #hasMembers(): boolean {
+    return [...this.#groups.values()].some(({ group }) => !group.isEmpty);
   }
 
   /** The node that coordinates a group, or will once a member joins. */
@@ -95,12 +127,8 @@ export class GroupCoordinator {
 
   /** Like `nodeOf`, but cheaper for many groups. */
   placement(): (name: string) => NodeId {
-    const { self, session } = this.#context.parts;
-    const { stayingNodeIds, aliveNodeIds } = session;
-    const isLeaving = this.#isLeaving;
-    const eligible = [...(stayingNodeIds.size > 0 ? stayingNodeIds : aliveNodeIds)].filter(
-      (id) => !isLeaving || id !== self.nodeId,
-    );
+    const { self } = this.#context.parts;
+    const eligible = this.#eligibleNodeIds();
     const choose = createCoordinatorChooser(this.#metadata, eligible);
     return (name) => {
       const named = this.#metadata.coordinators.get(name)?.nodeId;
@@ -370,13 +398,16 @@ export class GroupCoordinator {
   }
 
   /**
-   * Releases empty groups, which the hash then places again, and all if this node is draining or
-   * degraded. A running group never moves for balance: some clients do not survive that.
+   * Releases empty groups, which the hash then places again, and all if this node drains, leaves
+   * or is degraded. A running group never moves for balance: some clients do not survive that.
    */
   #pass(): void {
     const { clock } = this.#context;
-    if (this.#isLeaving) this.#closeAll();
     const nowMs = clock.monotonicMs();
+    if (this.#isLeaving) {
+      if (this.#hasMembers) this.#movedMs = nowMs;
+      this.#closeAll();
+    }
     for (const [name, loaded] of this.#groups) {
       if (!loaded.group.isEmpty) loaded.usedMs = nowMs;
       else if (nowMs - loaded.usedMs >= EMPTY_MS && this.#changing.size < RELEASE_COUNT_MAX) {

@@ -3,8 +3,6 @@
  * connection. A decommission waits for them (ADR 0450).
  */
 import type { Clock } from '../../../base/system/clock.ts';
-import { COUNT_FRAGILE_PRODUCERS } from '../../../protocol/peer/nodeFacts.ts';
-import type { ServerContext } from '../../server/serverContext.ts';
 import type { ProducerConnection } from './handovers.ts';
 
 /** A producer that is silent for this long has moved, or is unlikely to have a batch in flight. */
@@ -17,9 +15,8 @@ export class FragileProducers {
   /** The time of the last acknowledgement on each open connection. */
   readonly #writtenMs = new Map<Connection, number>();
 
-  constructor({ clock, parts }: ServerContext) {
+  constructor(clock: Clock) {
     this.#clock = clock;
-    parts.rpc.handle(COUNT_FRAGILE_PRODUCERS, () => ({ count: this.#countActive() }));
   }
 
   noteWrite(connection: Connection): void {
@@ -28,7 +25,7 @@ export class FragileProducers {
     this.#writtenMs.set(connection, this.#clock.monotonicMs());
   }
 
-  #countActive(): number {
+  countActive(): number {
     const sinceMs = this.#clock.monotonicMs() - PRODUCER_QUIET_MS;
     return [...this.#writtenMs.values()].filter((atMs) => atMs > sinceMs).length;
   }

@@ -8,7 +8,7 @@ import type { AnswerOf, SentBy } from '../../../../protocol/kafka/clientFrames.t
 import { SimBinaryClient } from '../../../sim/simBinaryClient.ts';
 import { SimClients, clientAddressOf } from '../../../sim/simClients.ts';
 import { SimCluster } from '../../../sim/simCluster.ts';
-import type { Machine } from '../../../sim/simCluster.ts';
+import type { Machine, SimClusterOptions } from '../../../sim/simCluster.ts';
 import { SimKafkaClient } from '../../../sim/simKafkaClient.ts';
 
 const { FindCoordinator, JoinGroup, SyncGroup, OffsetCommit, OffsetFetch, DescribeGroups } =
@@ -31,20 +31,25 @@ type Committed = Omit<
 >;
 
 export class GroupStage {
-  readonly cluster = new SimCluster({ seed: 1, nodeCount: 3 });
-  readonly #clients = new SimClients(this.cluster);
+  readonly cluster: SimCluster;
+  readonly #clients: SimClients;
   /** The group that requests are about. */
   groupId = 'g';
   /** The node that gets them. */
   nodeId = 1;
 
-  async start(): Promise<void> {
+  constructor(options: Partial<SimClusterOptions> = {}) {
+    this.cluster = new SimCluster({ seed: 1, nodeCount: 3, ...options });
+    this.#clients = new SimClients(this.cluster);
+  }
+
+  async start(topics: readonly string[] = ['t', 'u']): Promise<void> {
     await this.cluster.startAll();
     const isReady = ({ parts }: Machine): boolean =>
-      parts?.session.stayingNodeIds.size === 3 &&
+      parts?.session.stayingNodeIds.size === this.cluster.machines.length &&
       parts.metadata.state.featureLevel === FEATURE_LEVEL_MAX;
     await this.cluster.runUntil(() => this.cluster.machines.every(isReady), 60_000);
-    for (const name of ['t', 'u']) {
+    for (const name of topics) {
       await this.wait(
         this.binary().call(APIS.CreateTopic, { name, partitions: 2, ifNotExists: true }),
       );
