@@ -17,15 +17,12 @@ import type {
   PartitionResponse,
   SessionPartition,
 } from './fetchSession.ts';
-import { servedBatches } from './logShape.ts';
+import { KAFKA_GO_VERSION, servedBatches } from './logShape.ts';
 import { FIRST_REDIRECTED_FETCH } from './redirects/fetchRedirects.ts';
 
 const NOTHING = new Uint8Array(0);
 /** Java fetches again at once after a retriable error, so a response without records waits. */
 const ERROR_BACKOFF_MS = 100;
-
-/** The ends of gaps that the client cannot be told of. The fetch waits there for a record. */
-type PassedGaps = Map<SessionPartition, Offset>;
 
 export async function fetch(request: FetchRequest, call: KafkaCall): Promise<FetchResponse> {
   const session = call.session.fetches.enter(request, call.version);
@@ -37,18 +34,12 @@ export async function fetch(request: FetchRequest, call: KafkaCall): Promise<Fet
     await idle.wait(Math.min(request.maxWaitMs, WAIT_MS_MAX), call.reservation);
     if (!idle.isWoken) return { sessionId: session.id };
   }
-  const passed: PassedGaps = new Map();
-  // Each further round has at least one idle partition less, or one passed gap more.
-  for (;;) {
-    const maxWaitMs = deadlineMs - clock.monotonicMs();
-    const passedCount = passed.size;
-    const responses = await readDue({ session, passed }, { ...request, maxWaitMs }, call);
-    const isEarly =
-      (session.wakeUp?.isWoken === true || passed.size > passedCount) && maxWaitMs > 0;
-    if (isEarly && ![...responses.values()].some(isUrgent)) continue;
-    call.session.fetchRedirects.apply(responses, request.rackId, call);
-    return session.respond(responses);
-  }
+  let responses = await readDue(session, request, call, deadlineMs);
+  // An idle partition has ended the wait. Reading it now saves the client a round trip.
+  if (session.wakeUp?.isWoken === true && ![...responses.values()].some(isUrgent))
+    responses = await readDue(session, request, call, deadlineMs);
+  call.session.fetchRedirects.apply(responses, request.rackId, call);
+  return session.respond(responses);
 }
 
 /** Responds to a throttled client without records. Its session continues, but none begins. */
@@ -59,22 +50,21 @@ export function fetchNothing(request: FetchRequest, call: KafkaCall): FetchRespo
 }
 
 async function readDue(
-  { session, passed }: { readonly session: FetchSession; readonly passed: PassedGaps },
+  session: FetchSession,
   request: FetchRequest,
   call: KafkaCall,
+  deadlineMs: number,
 ): Promise<Map<SessionPartition, PartitionResponse>> {
   const due = session.due();
   const { wakeUp } = session;
-  const wanted = due
-    .filter(({ topic }) => topic !== undefined)
-    .map((entry) => partitionOf(entry, passed.get(entry)));
+  const wanted = due.filter(({ topic }) => topic !== undefined).map(partitionOf);
   const isCommitted = request.isolationLevel !== 0;
   const rackId = call.version >= FIRST_REDIRECTED_FETCH ? request.rackId : '';
   const redirects = await call.session.redirects.find(rackId, wanted);
   const mayWait = redirects.size === 0 && (wanted.length > 0 || wakeUp !== undefined);
   const results = await read(
     {
-      maxWaitMs: mayWait ? Math.max(0, request.maxWaitMs) : 0,
+      maxWaitMs: mayWait ? Math.max(0, deadlineMs - call.services.context.clock.monotonicMs()) : 0,
       minBytes: Math.max(0, request.minBytes),
       // The first batch is always returned. A response that redirects has only the ends.
       maxBytes: redirects.size > 0 ? 0 : Math.max(1, request.maxBytes),
@@ -82,6 +72,7 @@ async function readDue(
       isCommitted,
       prefersOwnZone: request.rackId === call.services.node.zone,
       wakeUp,
+      waitsBehindGaps: call.version === KAFKA_GO_VERSION,
       needsConfirmedEnd: true,
       arrivedMs: call.readMs,
     },
@@ -106,8 +97,6 @@ async function readDue(
       version: call.version,
       isCommitted,
     });
-    if (batches.length === 0 && result.nextOffset > asked.offset)
-      passed.set(entry, result.nextOffset);
     responses.set(entry, responseOf(entry, { ...result, batches }, request, redirects.get(asked)));
   }
   return responses;
@@ -126,16 +115,11 @@ async function read(
   return results;
 }
 
-function partitionOf(
-  { topic = '', partition, fetchOffset, maxBytes }: SessionPartition,
-  gapEnd: Offset | undefined,
-): PartitionFetch {
+function partitionOf(entry: SessionPartition): PartitionFetch {
+  const { topic = '', partition, fetchOffset, maxBytes } = entry;
   // A negative offset is out of range, like one beyond the end.
-  const from = Math.min(
-    fetchOffset < 0 ? Infinity : fetchOffset,
-    Number.MAX_SAFE_INTEGER,
-  ) as Offset;
-  return { topic, partition, offset: gapEnd ?? from, maxBytes: Math.max(1, maxBytes) };
+  const from = Math.min(fetchOffset < 0 ? Infinity : fetchOffset, Number.MAX_SAFE_INTEGER);
+  return { topic, partition, offset: from as Offset, maxBytes: Math.max(1, maxBytes) };
 }
 
 function failed({ partition }: SessionPartition, errorCode: number): PartitionResponse {

@@ -159,6 +159,16 @@ describe('a fetch session', () => {
     },
   );
 
+  test('returns the record of an idle partition while it waits for another', async () => {
+    await stage.call(CreatePartitions, { topics: [{ name: TOPIC, count: 2, assignments: null }] });
+    const consumer = await new Consumer(members()[0]!).idle();
+    const poll = consumer.send(at(0, [1]));
+    await stage.cluster.run(50);
+    await stage.produce(1);
+    const { hasWaited, news } = await stage.cluster.settled(poll);
+    expect([hasWaited, news.toSorted()]).toEqual([false, ['end 0', 'records, end 2']]);
+  });
+
   test('on a distant follower, responds as soon as the record is there', async () => {
     const distanceMs = 30;
     const follower = members()[2]!;

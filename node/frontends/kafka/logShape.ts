@@ -17,7 +17,7 @@ import { emptyBatch } from '../../../protocol/logBatch.ts';
 import { markerBatch } from '../../../protocol/marker.ts';
 import { BATCH_FIELD, filterBatches, recordsCountOf } from '../../../protocol/recordBatch.ts';
 
-const KAFKA_GO_VERSION = 10;
+export const KAFKA_GO_VERSION = 10;
 /** No transaction has this producer id. Unlike an abort, a commit changes nothing in a consumer. */
 const GAP_MARKER = {
   producerId: Number.MAX_SAFE_INTEGER,

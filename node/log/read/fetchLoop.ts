@@ -45,7 +45,7 @@ export interface FetchSteps {
   readonly services: FetchServices;
   readonly local: LocalFetcher;
   readonly forwarder: FetchForwarder;
-  /** Adds the ends of the partitions, and takes the time for that off `maxWaitMs`. */
+  /** Adds the ends of the partitions. */
   confirm(request: FetchSpec, isPeer: boolean): Promise<FetchSpec>;
 }
 
@@ -74,10 +74,10 @@ export class FetchLoop {
 
   constructor(steps: FetchSteps, request: FetchSpec, reservation: Reservation, isPeer = false) {
     this.#steps = steps;
-    this.#request = { ...request, maxWaitMs: Math.min(request.maxWaitMs, WAIT_MS_MAX) };
+    this.#request = request;
     this.#reservation = reservation;
     this.#isPeer = isPeer;
-    this.#deadlineMs = this.#nowMs + this.#request.maxWaitMs;
+    this.#deadlineMs = this.#nowMs + Math.min(request.maxWaitMs, WAIT_MS_MAX);
   }
 
   get #nowMs(): number {
@@ -144,14 +144,15 @@ export class FetchLoop {
 
   /** Reads once. @returns null when it is time to read again. */
   #read(
-    { reading, poll, startMs }: Position,
+    { reading, poll, startMs, gapCount }: Position,
     maxBytes: number,
   ): FetchResult[] | null | Promise<FetchResult[] | null> {
     const { services, local, forwarder } = this.#steps;
     const { clock, turns } = services.context;
     const reservation = this.#reservation;
     const buffers = this.#isPeer ? null : reservation.buffers;
-    let leftMs = this.#msUntil(startMs + reading.maxWaitMs);
+    const untilMs = gapCount === 0 || reading.waitsBehindGaps === true ? this.#deadlineMs : startMs;
+    let leftMs = this.#msUntil(untilMs);
     const reads = local.readAll(reading, maxBytes, buffers, poll.unchanged);
     const bytes = bytesOf(reads);
     turns.charge(bytes + PARTITION_COST * reads.length);
@@ -169,7 +170,7 @@ export class FetchLoop {
     reservation.keep(bytes);
     const results = reads as FetchResult[];
     if (awaitsDownload(results))
-      leftMs = this.#msUntil(startMs + Math.max(reading.maxWaitMs, DOWNLOAD_WAIT_MS));
+      leftMs = this.#msUntil(Math.max(untilMs, startMs + DOWNLOAD_WAIT_MS));
     else if (isEnough(results, reading.minBytes)) leftMs = 0;
     if (leftMs <= 0) return results;
     this.#discardReads();
@@ -183,8 +184,7 @@ export class FetchLoop {
       const result = results[at];
       return isGap(result) ? { ...wanted, offset: result.nextOffset } : wanted;
     });
-    const behind = { ...reading, partitions, maxWaitMs: 0 };
-    this.#moveTo({ confirmed, reading: behind, gapCount: gapCount + 1 });
+    this.#moveTo({ confirmed, reading: { ...reading, partitions }, gapCount: gapCount + 1 });
     return true;
   }
 
@@ -206,7 +206,7 @@ export class FetchLoop {
       ? 0
       : Math.max(0, Math.min(this.#heldBackCount - 2, PAUSE_MS_MAX, leftMs));
     this.#heldBackCount += 1;
-    this.#request = { ...request, partitions, maxWaitMs: leftMs - pauseMs };
+    this.#request = { ...request, partitions };
     this.#position?.poll.close();
     this.#position = null;
     return pauseMs;

@@ -33,6 +33,8 @@ export interface FetchSpec extends FetchRequest {
   /** `read_committed`: no records of open or aborted transactions. */
   readonly isCommitted?: boolean;
   readonly wakeUp?: WakeUp | undefined;
+  /** The client cannot be told of a gap at the end of the log, so the long poll continues there. */
+  readonly waitsBehindGaps?: boolean;
   /** The client would rather wait briefly than get records from another zone. */
   readonly prefersOwnZone?: boolean;
 }

@@ -95,7 +95,6 @@ export class Fetcher {
     if (partitions.length > PARTITION_COUNT_MAX) {
       throw new WalrusError('MALFORMED', `A fetch has at most ${PARTITION_COUNT_MAX} partitions`);
     }
-    const startMs = context.clock.monotonicMs();
     if (!partitions.every((wanted) => router.knowsPartition(wanted))) await router.barrier();
     else if (isPeer && partitions.some((each) => this.#mayHaveMissedRollover(each)))
       await router.catchUp(ROLLOVER_CATCH_UP_MS);
@@ -112,11 +111,7 @@ export class Fetcher {
     });
     if (request.prefersOwnZone === true && confirmed.some((each) => this.zones.isTrailing(each)))
       await this.zones.catchUp(confirmed);
-    return {
-      ...request,
-      maxWaitMs: Math.max(0, request.maxWaitMs - (context.clock.monotonicMs() - startMs)),
-      partitions: confirmed,
-    };
+    return { ...request, partitions: confirmed };
   }
 
   /** A peer that asks for the open segment of other nodes may have seen it move to this one. */
