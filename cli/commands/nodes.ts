@@ -62,6 +62,7 @@ export const nodeDecommission: CommandBody = {
     wait: { kind: 'switch', description: 'Shows progress until the node has left.' },
   },
   hints: {
+    NODE_NOT_FOUND: 'if you have decommissioned it, it has left; see `walrus node list`',
     NOT_ENOUGH_REPLICAS: 'add a node first, or delete the topics that need this many replicas',
     DISK_FULL: 'see `walrus node list`',
     FEATURE_UNAVAILABLE: 'see `walrus cluster upgrade`',
