@@ -84,9 +84,11 @@ export class PipeliningProducer {
   async #refresh(): Promise<void> {
     const { cluster, random, topic } = this.#options;
     const connection = this.#connectionTo(pick(random, cluster.machines));
+    const askedMs = cluster.scheduler.nowMs;
     const { topics } = await connection.call(KAFKA_APIS.Metadata, 1, { topics: [{ name: topic }] });
     const leaderId = topics[0]?.partitions[0]?.leaderId;
-    if (leaderId !== undefined) this.named.push({ leaderId, atMs: cluster.scheduler.nowMs });
+    if (leaderId !== undefined)
+      this.named.push({ leaderId, askedMs, atMs: cluster.scheduler.nowMs });
     this.#follow(machineOf(cluster, leaderId ?? 0));
   }
 

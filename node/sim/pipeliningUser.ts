@@ -38,8 +38,8 @@ export class PipeliningUser {
   readonly #random: SeededRandom;
   readonly #refreshing: readonly PipeliningProducer[];
   readonly #redirected: Producer[] = [];
-  /** No node has drained before this time. */
-  #undrainedMs = 0;
+  /** All nodes have heard of each other by the first time, and none has drained before the second. */
+  readonly #healthy = { fromMs: DISAGREEMENT_MS_MAX, untilMs: 0 };
 
   constructor(options: PipeliningUserOptions) {
     const random = new SeededRandom(options.seed).fork();
@@ -82,7 +82,9 @@ export class PipeliningUser {
   #watchDrains(): void {
     const { machines, scheduler } = this.#options.cluster;
     if (this.isDone || machines.some(({ parts }) => parts?.drain.isDraining === true)) return;
-    this.#undrainedMs = scheduler.nowMs;
+    if (machines.every(({ parts }) => parts?.session.stayingNodeIds.size === machines.length))
+      this.#healthy.fromMs = Math.min(this.#healthy.fromMs, scheduler.nowMs);
+    this.#healthy.untilMs = scheduler.nowMs;
     scheduler.schedule(DRAIN_MS_MIN / 2, () => this.#watchDrains());
   }
 
@@ -96,7 +98,7 @@ export class PipeliningUser {
     if (scenarios.includes('starvedLeader')) checkNeverOffline(sent);
     if (!scenarios.includes('plannedHandover')) return;
     const named = this.#producers.flatMap((each) => each.named);
-    checkLeaderKept(named, this.#undrainedMs);
+    checkLeaderKept(named, this.#healthy);
     for (const producer of this.#producers) checkHandoverUnnoticed(producer.sent, log);
   }
 

@@ -25,6 +25,7 @@ export interface PipelinedBatch {
 /** The leader in one Metadata response. */
 export interface NamedLeader {
   readonly leaderId: number;
+  readonly askedMs: number;
   readonly atMs: number;
 }
 
@@ -93,9 +94,16 @@ export function checkHandoverUnnoticed(
   }
 }
 
-/** O5: until a node drains or fails, all nodes name the same leader, whatever rolls over. */
-export function checkLeaderKept(named: readonly NamedLeader[], untilMs: number): void {
-  const ids = new Set(named.filter(({ atMs }) => atMs < untilMs).map(({ leaderId }) => leaderId));
+/**
+ * O5: from when the nodes of a new cluster have heard of each other until one drains or fails, all
+ * name the same leader, whatever rolls over.
+ */
+export function checkLeaderKept(
+  named: readonly NamedLeader[],
+  { fromMs, untilMs }: { readonly fromMs: number; readonly untilMs: number },
+): void {
+  const healthy = named.filter(({ askedMs, atMs }) => askedMs >= fromMs && atMs < untilMs);
+  const ids = new Set(healthy.map(({ leaderId }) => leaderId));
   if (ids.size <= 1) return;
   throw new Violation('LeaderKept', `a healthy cluster has named nodes ${[...ids].join(' and ')}`);
 }
