@@ -13,6 +13,9 @@ const COMMITTED_OFFSET = 7;
 const COMPACTED_COUNT = 8;
 const JOURNALED_PARTITIONS = 8;
 const PAUSE_MS = 20;
+const CHECK_MS_MAX = 600_000;
+/** Their absence is no error, so the release's disk must be seen to have them. */
+const OPTIONAL_FILES = ['checkpoint', 'replay-points', 'scrub', 'synced'];
 
 export async function makeClusterFiles(
   version: string,
@@ -23,18 +26,23 @@ export async function makeClusterFiles(
     await fillTransactional(world),
     await fillCompacted(world),
   ];
+  await world.until(() => world.metadata.tiering.check !== null, CHECK_MS_MAX);
   await leaveTombstones(world);
   await world.nextCut();
   const backedUp = await readRecords(world, topics);
   const bucket = packArchive(world.store.objects);
 
-  const journaled = await readRecords(world, [await fillJournal(world)]);
+  const journaled = await readRecords(world, [await fillOpen(world), await fillJournal(world)]);
   const records = { wallMs: world.wallMs, backedUp, journaled };
   const { disk } = world.machine(0);
   disk.crash();
   const files = readFiles(disk);
   const journal = files.find(([name]) => name.includes('journal-'))?.[1] ?? [];
   assert(Buffer.from(journal).includes('journaled'), 'The journal has records');
+  for (const wanted of OPTIONAL_FILES) {
+    const isThere = files.some(([name, bytes]) => name.endsWith(`/${wanted}`) && bytes.length > 0);
+    assert(isThere, `The disk has the file ${wanted}`);
+  }
   return {
     [`${FOLDER}/bucket-${version}.json.br`]: bucket,
     [`${FOLDER}/disk-${version}.json.br`]: packArchive(files),
@@ -78,6 +86,14 @@ async function leaveTombstones(world: TieredCluster): Promise<void> {
   await world.until(() => world.localStart(name) > 0);
   await world.deleteTopic(name);
   await world.until(() => world.keysIn('tombstones').length > 0);
+}
+
+/** An open segment that is long enough for a replay point (ADR 0491). */
+async function fillOpen(world: TieredCluster): Promise<string> {
+  const name = await world.topic({});
+  await world.fill(name, 40, VALUE_BYTES);
+  await world.run(1000);
+  return name;
 }
 
 /** Small batches for many partitions at once take the journal (ADR 0230). */
