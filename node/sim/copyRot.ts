@@ -46,15 +46,20 @@ export function batchSpots({ disk, parts }: Machine, segmentId: SegmentId): Batc
   const replica = parts?.storage.replica(segmentId);
   if (replica === undefined) return [];
   assert(replica instanceof StoredReplica, 'A simulated node has the real engine');
+  writeJournaled(disk, replica.log);
+  // These reads are the simulator's, so they must not count as a node that waits for its disk.
+  return disk.inBackground(() => findSpots(replica));
+}
+
+function findSpots(replica: StoredReplica): BatchSpot[] {
   const { log } = replica;
-  writeJournaled(disk, log);
   log.prepareWalk();
   const cursor = log.cursorAt(0);
   const found: (Omit<BatchSpot, 'isProven'> & { readonly endPlace: number })[] = [];
   let proven = 0;
   for (let at = replica.baseOffset as number; at < replica.tail;) {
     const { address } = log.settle(cursor);
-    const frame = disk.inBackground(() => log.peek(cursor));
+    const frame = log.peek(cursor);
     const [staged] = log.stagedRuns;
     const isStaged =
       staged?.blockIndex === cursor.blockIndex && staged.address <= address + cursor.position;
