@@ -1,10 +1,12 @@
 /** A run of random commands of random proposers on two instances, against an oracle of its own. */
 import { assert } from '../../../base/assert.ts';
 import { bytesEqual, concatBytes } from '../../../base/binary/bytes.ts';
+import { FEATURE_LEVEL_MAX } from '../../../base/cluster/features.ts';
 import { SeededRandom, chance } from '../../../base/system/random.ts';
 import { logIndex } from '../../../base/units.ts';
 import { encodeCommand } from '../codec/commandCodec.ts';
 import { decodeSnapshot } from '../codec/snapshotCodec.ts';
+import type { Command } from '../commands.ts';
 import { checkInvariants } from '../invariants.ts';
 import { MetadataStateMachine } from '../metadataStateMachine.ts';
 import { CommandSource } from './commandSource.ts';
@@ -43,12 +45,13 @@ export function runModel(seed: number, steps: number): ModelRun {
   const oracle = new Oracle();
   const accepted = new Map<string, number>();
   let refused = 0;
+  const opening: Command[] = [{ type: 'Bootstrap', clusterId: 'c'.repeat(32), config: CONFIG }];
+  // A run that climbs one level at a time seldom gets to the newest commands.
+  if (seed % 3 === 0)
+    opening.push({ type: 'RaiseFeatureLevel', level: FEATURE_LEVEL_MAX, boots: [] });
   for (let step = 1; step <= steps; step += 1) {
     const index = logIndex(step);
-    const command =
-      step === 1
-        ? ({ type: 'Bootstrap', clusterId: 'c'.repeat(32), config: CONFIG } as const)
-        : source.next();
+    const command = opening.shift() ?? source.next();
     const bytes = encodeCommand(command);
     const before = {
       segments: new Map(first.metadata.segments),
