@@ -276,27 +276,28 @@ for (const version of testedReleases()) {
 }
 
 const lastRelease = assertDefined(Object.values(RELEASES).at(-1), 'There is a release');
-const hasAgedTest =
-  isKnown(lastRelease) && testedReleases().some((each) => RELEASES[each] === lastRelease);
 
-// It needs the last release: in the history, and among those that TEST_RELEASE selects.
-(hasAgedTest ? test : test.skip)(
-  'an aged cluster of the last release keeps every record through the same steps',
-  async () => {
-    const released = await start(lastRelease, false);
-    const { cluster, client } = released;
-    await age(client);
-    expect((await cluster.segments(AGED_TOPICS))?.count).toBeGreaterThan(2000);
-    let restartCount = 0;
-    await upgrade(released, async () => {
-      restartCount += 1;
-      if (restartCount % cluster.nodes.length === 0) await expectAgedRecords(client);
-    });
-    await expectAgedRecords(client);
-    await waitFor('all replicas are complete', WHOLE_MS_MAX, async () => {
-      return (await cluster.segments(AGED_TOPICS))?.lackingCount === 0;
-    });
-    expect(cluster.failures).toEqual([]);
-  },
-  TEST_MS_MAX,
-);
+// With TEST_RELEASE for an older release, this test is not part of the suite.
+if (testedReleases().some((each) => RELEASES[each] === lastRelease)) {
+  const testOfHistory = isKnown(lastRelease) ? test : test.skip;
+  testOfHistory(
+    'an aged cluster of the last release keeps every record through the same steps',
+    async () => {
+      const released = await start(lastRelease, false);
+      const { cluster, client } = released;
+      await age(client);
+      expect((await cluster.segments(AGED_TOPICS))?.count).toBeGreaterThan(2000);
+      let restartCount = 0;
+      await upgrade(released, async () => {
+        restartCount += 1;
+        if (restartCount % cluster.nodes.length === 0) await expectAgedRecords(client);
+      });
+      await expectAgedRecords(client);
+      await waitFor('all replicas are complete', WHOLE_MS_MAX, async () => {
+        return (await cluster.segments(AGED_TOPICS))?.lackingCount === 0;
+      });
+      expect(cluster.failures).toEqual([]);
+    },
+    TEST_MS_MAX,
+  );
+}
