@@ -38,7 +38,7 @@ export class PipeliningUser {
   readonly #random: SeededRandom;
   readonly #refreshing: readonly PipeliningProducer[];
   readonly #redirected: Producer[] = [];
-  /** All nodes have heard of each other by the first time, and none has drained before the second. */
+  /** From when all nodes have heard of each other, until the first one drains. */
   readonly #healthy = { fromMs: DISAGREEMENT_MS_MAX, untilMs: 0 };
 
   constructor(options: PipeliningUserOptions) {

@@ -110,7 +110,7 @@ export class GroupCoordinator {
     return this.#isDecommissioned(self.nodeId) && !this.#eligibleNodeIds().includes(self.nodeId);
   }
 
-  /** Whether members may still take this node for their coordinator. A decommission waits for that. */
+  /** Whether members may still take this node for their coordinator. That delays its removal. */
   get isExpectedByMembers(): boolean {
     if (!supports(this.#metadata, 'groupEvacuation')) return false;
     return this.#hasMembers || this.#context.clock.monotonicMs() < this.#movedMs + MOVE_NOTICE_MS;
