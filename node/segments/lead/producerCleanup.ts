@@ -3,7 +3,7 @@
  * and disk space do not grow with the number of segments (ADR 0191).
  *
  * A leader needs the newest sealed segment with records, whose replicas all have a snapshot. The
- * snapshot of the one before stays too, for when those replicas are damaged.
+ * snapshot of the one before stays too, as a fallback for when those replicas are damaged.
  */
 import type { SegmentId } from '../../../base/units.ts';
 import { inTurns, visitEach } from '../../../base/scheduling/sliced.ts';
@@ -50,6 +50,12 @@ export function keepsSnapshot(metadata: Metadata, segment: SegmentRecord): boole
   const ids = record.segments;
   const fallback = withRecordsBefore(metadata, ids, withRecordsBefore(metadata, ids, ids.length));
   return positionOf(metadata, ids, segment) >= fallback;
+}
+
+/** Whether a later sealed segment has records, so that a leader normally begins from that one. */
+export function isSuperseded(metadata: Metadata, segment: SegmentRecord): boolean {
+  const ids = partitionRecord(metadata, segment.topic, segment.partition)?.segments ?? [];
+  return positionOf(metadata, ids, segment) < withRecordsBefore(metadata, ids, ids.length);
 }
 
 /** The position of the last sealed segment with records or a hole before `end`; otherwise 0. */

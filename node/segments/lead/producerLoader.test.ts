@@ -8,11 +8,12 @@ import { IDLE_BUDGET } from '../../replication/testing/idleBudget.ts';
 import { TestCluster, close, createTopic, places, plan } from '../../state/testing/fixture.ts';
 import { ProducerLoader, REQUEST_ROUNDS_MAX } from './producerLoader.ts';
 
-/** A node on which no copy of anything can be read. */
+/** A node without replicas. Its peers fail with `code`, unless they have a `snapshot`. */
 function loaderFor(
   cluster: TestCluster,
   timeouts: unknown[] = [],
   code: ErrorCode = 'CONNECTION_FAILED',
+  snapshot?: Uint8Array,
 ): ProducerLoader {
   const host = {
     diskId: '',
@@ -31,6 +32,7 @@ function loaderFor(
       handle: () => undefined,
       call: (_address, _api, _request, timeout) => {
         timeouts.push(timeout);
+        if (snapshot !== undefined) return Promise.resolve({ snapshot } as never);
         return Promise.reject(new WalrusError(code, 'nobody answers'));
       },
     },
@@ -44,11 +46,7 @@ test("load() starts with no producers for a partition's first segment", async ()
 });
 
 test('load() fails above offset 0 if the previous segment is missing (ADR 0111)', async () => {
-  const next = { endOffset: offset(150), replicas: places(2, 3, 1), next: plan(3, 3, 1, 2) };
-  const cluster = new TestCluster(3).ok(createTopic('t', plan(1, 1, 2, 3)), close(1), {
-    ...close(2),
-    ...next,
-  });
+  const cluster = withFallback();
   // What the metadata refuses to do: the earlier segments are gone without a trace.
   cluster.state.topics.get('t')?.partitions[0]?.segments.splice(0, 2);
   const loading = loaderFor(cluster).load(cluster.segment(3));
@@ -69,4 +67,34 @@ test('load() asks slow replicas again before it reads their segment, but not dea
   await expect(loading).rejects.toThrow(WalrusError);
   const asked = [1000, ...Array<number>(2 * REQUEST_ROUNDS_MAX).fill(5000)];
   expect(timeouts.slice(0, asked.length)).toEqual(asked);
+});
+
+/** Segments 1 and 2 have records, so 2 is what a leader needs, and 1 is the fallback. */
+function withFallback(): TestCluster {
+  const next = { endOffset: offset(150), replicas: places(2, 3, 1), next: plan(3, 3, 1, 2) };
+  return new TestCluster(3).ok(createTopic('t', plan(1, 1, 2, 3)), close(1), {
+    ...close(2),
+    ...next,
+  });
+}
+
+test('a rewrite does without the snapshot of the fallback, and reads no records for it', async () => {
+  const cluster = withFallback();
+  const calls: unknown[] = [];
+  const loader = loaderFor(cluster, calls, 'REPLICA_UNKNOWN');
+  expect(await loader.snapshotAfter(cluster.segment(1))).toHaveLength(0);
+  expect(calls).toHaveLength(3);
+});
+
+test('a rewrite passes on the snapshot of the fallback if a replica has it', async () => {
+  const cluster = withFallback();
+  const snapshot = new ProducerStates().encode();
+  const loader = loaderFor(cluster, [], 'REPLICA_UNKNOWN', snapshot);
+  expect(await loader.snapshotAfter(cluster.segment(1))).toEqual(snapshot);
+});
+
+test('a rewrite waits for the snapshot that the next leader needs', async () => {
+  const cluster = withFallback();
+  const asking = loaderFor(cluster, [], 'REPLICA_UNKNOWN').snapshotAfter(cluster.segment(2));
+  await expect(asking).rejects.toMatchObject({ code: 'REPLICA_UNKNOWN' });
 });

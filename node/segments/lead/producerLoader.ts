@@ -15,7 +15,7 @@ import { partitionRecord, successorOf } from '../../state/queries.ts';
 import { remoteOf } from '../../state/tiering/remoteLog.ts';
 import type { ReplicaPlace, SegmentRecord } from '../../state/types.ts';
 import type { NodeSession } from '../types.ts';
-import { keepsSnapshot } from './producerCleanup.ts';
+import { isSuperseded, keepsSnapshot } from './producerCleanup.ts';
 import { isBareHole, remainingMembers } from '../../state/loss.ts';
 
 const REQUEST_TIMEOUT_MS = 1000;
@@ -65,7 +65,7 @@ export class ProducerLoader {
 
   /**
    * The encoded state at the end of a sealed segment, for the segment that replaces it; empty if no
-   * leader will begin from there.
+   * leader will begin from there, or if it is only the fallback and no replica has it.
    * @throws {WalrusError} REPLICA_UNKNOWN when no replica can give it now.
    */
   async snapshotAfter(segment: SegmentRecord): Promise<Uint8Array> {
@@ -74,7 +74,10 @@ export class ProducerLoader {
     const next = present === undefined ? undefined : successorOf(metadata, present);
     if (next === undefined) throw unknownAt(segment);
     if (!keepsSnapshot(metadata, segment)) return new Uint8Array(0);
-    return (await this.#before(next)).encode();
+    if (!isSuperseded(metadata, segment)) return (await this.#before(next)).encode();
+    // A merge of later segments can make a fallback of one whose snapshot is long gone.
+    const fallback = (await this.#request(segment)) ?? this.#afterLoss(segment);
+    return fallback?.encode() ?? new Uint8Array(0);
   }
 
   async #before(segment: SegmentRecord): Promise<ProducerStates> {
