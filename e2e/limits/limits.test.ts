@@ -81,6 +81,7 @@ for (const [name, limit, scope, remedy] of [
       const { nodes } = await cluster.insist('nodes', (admin) => admin.describeNodes());
       return nodes.length === 3;
     });
+    await waitForOutput(cluster.addresses.join(), `node decommission ${nodeId}`, 'it has left');
   });
 }
 
