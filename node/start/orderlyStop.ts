@@ -2,6 +2,7 @@
 import { sleep } from '../../base/system/clock.ts';
 import type { Clock } from '../../base/system/clock.ts';
 import type { Logger } from '../../base/system/log.ts';
+import { NOTICE_MS } from '../segments/lead/drain.ts';
 import type { NodeParts } from './nodeParts.ts';
 import { Shutdown } from './shutdown.ts';
 
@@ -9,13 +10,7 @@ import { Shutdown } from './shutdown.ts';
 const HANDOVER_CHECK_MS = 20;
 /** The part of its time that it may spend waiting for the jobs of Kafka workers. */
 const JOBS_RATIO = 0.5;
-/**
- * How long a node serves Kafka clients after its drain has begun. By default, members send a
- * heartbeat within 5 s, and the clients that poll Metadata do so within 6 s. They then leave
- * without an error, whereas a refused connection ends the loops of several (ADR 0481).
- */
-const NOTICE_MS = 6500;
-/** The part of its time by which that ends. */
+/** The part of its time by which the notice to Kafka clients ends. */
 const NOTICE_RATIO = 0.7;
 
 interface StoppingNode {

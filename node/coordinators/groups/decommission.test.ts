@@ -3,7 +3,7 @@ import { expect, test } from '@jest/globals';
 import { KAFKA_ERROR as K } from '../../../protocol/kafka/errors.ts';
 import { KAFKA_APIS } from '../../../protocol/kafka/messages/index.ts';
 import { PRODUCER_WAIT_MS_MAX } from '../../controller/placement/producerWaits.ts';
-import { MOVE_NOTICE_MS } from './groupCoordinator.ts';
+import { NOTICE_MS } from '../../segments/lead/drain.ts';
 import { GroupStage } from './testing/groupStage.ts';
 
 const { FindCoordinator, Heartbeat } = KAFKA_APIS;
@@ -27,7 +27,7 @@ async function start() {
 
 test('a member hears of its new coordinator from the old one, and keeps its generation', async () => {
   const { stage, heartbeat, hasLeft } = await start();
-  await stage.cluster.run(MOVE_NOTICE_MS - 1000);
+  await stage.cluster.run(NOTICE_MS - 1000);
   expect(hasLeft()).toBe(false);
   expect(await heartbeat()).toBe(K.NOT_COORDINATOR);
   await stage.findCoordinator();

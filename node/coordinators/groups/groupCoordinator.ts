@@ -14,6 +14,7 @@ import { quoted } from '../../../base/text/quoting.ts';
 import { logIndex } from '../../../base/units.ts';
 import type { LogIndex, NodeId } from '../../../base/units.ts';
 import type { PartitionName } from '../../log/router.ts';
+import { NOTICE_MS } from '../../segments/lead/drain.ts';
 import type { MetadataChange } from '../../state/change.ts';
 import type { CommittedOffset, OffsetsCommit } from '../../state/commands.ts';
 import { checkLevel } from '../../state/featureLevel.ts';
@@ -43,8 +44,6 @@ const PASS_MS = 1000;
 const SWEEP_MS = 60_000;
 /** How long a group without members keeps its coordinator. */
 const EMPTY_MS = 60_000;
-/** By default, every member sends a heartbeat within this time, and so learns of a move. */
-export const MOVE_NOTICE_MS = 6500;
 /** How often a commit is tried when its offsets or coordinator have changed meanwhile. */
 const COMMIT_ATTEMPTS_MAX = 5;
 /** How many groups are released at once. */
@@ -90,9 +89,9 @@ export class GroupCoordinator {
 
   /** The nodes that may coordinate groups. Those that drain or leave do only if no other can. */
   #eligibleNodeIds(): NodeId[] {
-    const { drain, health, self, session } = this.#context.parts;
+    const { drain, self, session } = this.#context.parts;
     const { stayingNodeIds, aliveNodeIds } = session;
-    const isOut = (drain.isDraining || health.isDegraded(self.nodeId)) && drain.hasSuccessor;
+    const isOut = this.#isUnfit && drain.hasSuccessor;
     const able = [...(stayingNodeIds.size > 0 ? stayingNodeIds : aliveNodeIds)].filter(
       (id) => !isOut || id !== self.nodeId,
     );
@@ -104,16 +103,21 @@ export class GroupCoordinator {
     return this.#metadata.leavingNodes.has(id) && supports(this.#metadata, 'groupEvacuation');
   }
 
-  get #isLeaving(): boolean {
+  get #isUnfit(): boolean {
     const { drain, health, self } = this.#context.parts;
-    if (drain.isDraining || health.isDegraded(self.nodeId)) return drain.hasSuccessor;
+    return drain.isDraining || health.isDegraded(self.nodeId);
+  }
+
+  get #isLeaving(): boolean {
+    const { drain, self } = this.#context.parts;
+    if (this.#isUnfit) return drain.hasSuccessor;
     return this.#isDecommissioned(self.nodeId) && !this.#eligibleNodeIds().includes(self.nodeId);
   }
 
   /** Whether members may still take this node for their coordinator. That delays its removal. */
   get isExpectedByMembers(): boolean {
     if (!supports(this.#metadata, 'groupEvacuation')) return false;
-    return this.#hasMembers || this.#context.clock.monotonicMs() < this.#movedMs + MOVE_NOTICE_MS;
+    return this.#hasMembers || this.#context.clock.monotonicMs() < this.#movedMs + NOTICE_MS;
   }
 
   get #hasMembers(): boolean {

@@ -27,6 +27,12 @@ const PASS_INTERVAL_MS = 50;
 const SEGMENTS_MS_MAX = 5000;
 /** Within so many heartbeats, every node has heard that this one is available again. */
 const RETURN_HEARTBEAT_COUNT = 3;
+/**
+ * How long a node that is about to go still serves Kafka clients. By default, members send a
+ * heartbeat within 5 s, and the clients that poll Metadata do so within 6 s. They then leave
+ * without an error, whereas a refused connection ends the loops of several (ADR 0481).
+ */
+export const NOTICE_MS = 6500;
 
 export interface DrainOptions {
   readonly identity: DiskIdentity;
