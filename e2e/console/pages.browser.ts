@@ -169,7 +169,7 @@ test('Avro and Protobuf are decoded, and a bad schema is only an error', async (
   await site.open('/topics/encoded?record=0-2');
   await site.sees('Cannot decode it');
   await site.open('/topics/encoded?record=0-3');
-  await site.sees('The schema registry has no /schemas/ids/4');
+  await site.sees(/Cannot get schema 4: .*Schema not found/);
   await site.look('undecodable');
 });
 

@@ -38,6 +38,8 @@ const SCHEMAS: Record<string, object> = {
   },
 };
 
+const NOT_FOUND = { error_code: 40403, message: 'Schema not found' };
+
 /** Creates the server, which does not listen yet. */
 export function registry(): http.Server {
   return http.createServer(({ url = '', headers }, response) => {
@@ -49,6 +51,6 @@ export function registry(): http.Server {
           : 404;
     response
       .writeHead(status, { 'content-type': 'text/plain', connection: 'close' })
-      .end(JSON.stringify(SCHEMAS[url] ?? {}));
+      .end(JSON.stringify(SCHEMAS[url] ?? NOT_FOUND));
   });
 }
