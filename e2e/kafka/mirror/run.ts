@@ -90,9 +90,18 @@ class Migration {
     expectEqual(
       'the findings',
       codes.filter((code) => code !== 'no-limits'),
-      ['open-transaction', 'passwords', 'acl-principal', 'acl-configs', 'access', 'sampled'],
+      [
+        'open-transaction',
+        'broker-defaults',
+        'passwords',
+        'acl-principal',
+        'acl-configs',
+        'access',
+        'sampled',
+      ],
     );
     expectMatch('the report', report, /"partitions":3,"offsets":300,"sizeBytes":[1-9]/);
+    expectMatch('the defaults', report, /retention.ms is 604800000, and would be /);
     return codes.join(', ');
   }
 
