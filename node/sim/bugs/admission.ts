@@ -32,7 +32,7 @@ export const ADMISSION_BUGS: readonly PlantedBug[] = [
     what: 'a server votes and acknowledges before its boot is admitted',
     foundBy: TWO_WORDS,
     seeds: 20,
-    knownSeed: 1,
+    knownSeed: 3,
     changes: [
       {
         file: 'node/raft/send.ts',

@@ -144,7 +144,7 @@ export const APPEND_ORDER_BUGS: readonly PlantedBug[] = [
     foundBy: ['AppendOrder'],
     focus: 'starvedLeader',
     seeds: 60,
-    knownSeed: 1,
+    knownSeed: 2,
   },
   {
     name: 'UnsequencedBatchRedirected',

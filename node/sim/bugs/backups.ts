@@ -12,7 +12,7 @@ export const BACKUP_BUGS: readonly PlantedBug[] = [
     foundBy: ['CutComplete', 'CutWhole', 'CutOffsets'],
     focus: 'restoredBank',
     seeds: 40,
-    knownSeed: 2,
+    knownSeed: 5,
     changes: [
       {
         file: `${BACKUP}/backups.ts`,

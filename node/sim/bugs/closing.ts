@@ -87,7 +87,7 @@ export const CLOSING_BUGS: readonly PlantedBug[] = [
     what: 'recovery continues with fewer than F responses',
     foundBy: LOSS,
     seeds: 100,
-    knownSeed: 11,
+    knownSeed: 2,
     changes: [
       {
         file: EVIDENCE,
@@ -103,7 +103,7 @@ export const CLOSING_BUGS: readonly PlantedBug[] = [
     what: 'a segment is sealed with replicas on fewer than W disks',
     foundBy: LOSS,
     seeds: 150,
-    knownSeed: 1,
+    knownSeed: 11,
     changes: [
       {
         file: COPIES,
@@ -134,7 +134,7 @@ export const CLOSING_BUGS: readonly PlantedBug[] = [
     what: "an empty disk that replaced a lost member's counts as evidence in a recovery",
     foundBy: LOSS,
     seeds: 40,
-    knownSeed: 1,
+    knownSeed: 4,
     changes: [
       { file: RECOVERY, find: 'if (answer.diskId !== place.diskId) return null;', replace: '' },
       {
@@ -167,7 +167,7 @@ export const CLOSING_BUGS: readonly PlantedBug[] = [
     what: "a leader still acknowledges after it has proposed the segment's end",
     foundBy: LOSS,
     seeds: 60,
-    knownSeed: 4,
+    knownSeed: 5,
     changes: [
       {
         file: LEADER,
@@ -189,7 +189,7 @@ export const CLOSING_BUGS: readonly PlantedBug[] = [
     what: 'a seal is applied whatever state the segment is in',
     foundBy: LOSS,
     seeds: 40,
-    knownSeed: 3,
+    knownSeed: 7,
     changes: [
       {
         file: 'node/state/handlers/sealAndOpen.ts',

@@ -9,7 +9,7 @@ export const COMPACTION_BUGS: readonly PlantedBug[] = [
     what: 'an aborted record supersedes a committed one',
     foundBy: ['LatestKept'],
     seeds: 20,
-    knownSeed: 1,
+    knownSeed: 2,
     changes: [
       {
         file: 'node/compaction/pass.ts',
@@ -25,7 +25,7 @@ export const COMPACTION_BUGS: readonly PlantedBug[] = [
     what: 'keys with the same hash count as equal',
     foundBy: ['LatestKept'],
     seeds: 20,
-    knownSeed: 1,
+    knownSeed: 2,
     changes: [
       {
         file: 'node/compaction/keyMap.ts',
@@ -89,7 +89,7 @@ export const COMPACTION_BUGS: readonly PlantedBug[] = [
     what: 'a tombstone goes in the same pass as the values before it',
     foundBy: ['StaysDeleted'],
     seeds: 20,
-    knownSeed: 1,
+    knownSeed: 2,
     changes: [
       {
         file: 'node/compaction/compactor.ts',

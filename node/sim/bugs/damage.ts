@@ -47,7 +47,7 @@ export const DAMAGE_BUGS: readonly PlantedBug[] = [
     what: 'a catalog that has lost its end opens without its last replicas and blocks',
     foundBy: LOSS,
     seeds: 100,
-    knownSeed: 29,
+    knownSeed: 38,
     changes: [
       {
         file: 'node/storage/checkpoint.ts',

@@ -41,7 +41,7 @@ export const FORCED_RECOVERY_BUGS: readonly PlantedBug[] = [
     what: 'a forced recovery skips no topic ids',
     foundBy: ['IdNeverReused'],
     seeds: 40,
-    knownSeed: 6,
+    knownSeed: 4,
     changes: [
       {
         file: 'node/rescue/rewrite.ts',

@@ -61,7 +61,6 @@ export const GROUP_BUGS: readonly PlantedBug[] = [
     focus: 'lateCommits',
     foundBy: ['GroupPositions'],
     seeds: 150,
-    knownSeed: 5,
     changes: [
       {
         file: 'node/coordinators/groups/groupCoordinator.ts',
@@ -93,7 +92,7 @@ export const GROUP_BUGS: readonly PlantedBug[] = [
     focus: 'replacedCoordinator',
     foundBy: ['MembersSurvive'],
     seeds: 40,
-    knownSeed: 6,
+    knownSeed: 2,
     changes: [
       {
         file: 'node/coordinators/groups/coordinatedGroup.ts',
@@ -125,7 +124,7 @@ export const GROUP_BUGS: readonly PlantedBug[] = [
     focus: 'replacedCoordinator',
     foundBy: ['GroupPositions'],
     seeds: 40,
-    knownSeed: 8,
+    knownSeed: 2,
     changes: [
       {
         file: 'node/state/handlers/idleGroups.ts',

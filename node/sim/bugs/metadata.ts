@@ -17,7 +17,7 @@ export const METADATA_BUGS: readonly PlantedBug[] = [
     what: 'a restarted server has forgotten its vote',
     foundBy: ['ElectionSafety', 'StateMachineSafety'],
     seeds: 100,
-    knownSeed: 8,
+    knownSeed: 13,
     changes: [
       {
         file: 'node/raft/log/recovery.ts',

@@ -12,7 +12,7 @@ export const READING_BUGS: readonly PlantedBug[] = [
     what: 'a member serves uncommitted records',
     foundBy: ['OffsetNeverReused', 'CommittedReadsOnly'],
     seeds: 40,
-    knownSeed: 1,
+    knownSeed: 2,
     changes: [
       {
         file: HOST,
@@ -28,7 +28,7 @@ export const READING_BUGS: readonly PlantedBug[] = [
     what: 'a member serves records beyond the end of a sealed segment',
     foundBy: ['OffsetNeverReused', 'CommittedReadsOnly'],
     seeds: 60,
-    knownSeed: 16,
+    knownSeed: 7,
     changes: [
       {
         file: HOST,
@@ -100,7 +100,7 @@ export const READING_BUGS: readonly PlantedBug[] = [
     what: 'a node with stale metadata takes the end of a closed segment for the end of the partition',
     foundBy: ['HighWatermark'],
     seeds: 30,
-    knownSeed: 8,
+    knownSeed: 4,
     changes: [
       {
         file: 'node/log/read/highWatermarks.ts',
@@ -162,7 +162,7 @@ export const READING_BUGS: readonly PlantedBug[] = [
     focus: 'lateSuccessor',
     foundBy: ['SharedCursor'],
     seeds: 90,
-    knownSeed: 3,
+    knownSeed: 40,
     changes: [
       {
         file: CURSORS,
@@ -230,7 +230,7 @@ export const READING_BUGS: readonly PlantedBug[] = [
     focus: 'lostDeliveries',
     foundBy: ['SharedCursor'],
     seeds: 40,
-    knownSeed: 3,
+    knownSeed: 2,
     changes: [
       {
         file: 'node/coordinators/cursors/inFlight.ts',

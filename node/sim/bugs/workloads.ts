@@ -62,12 +62,12 @@ export const WORKLOAD_BUGS: readonly PlantedBug[] = [
     foundBy: ['OneLock'],
     focus: 'troubledQueue',
     seeds: 20,
-    knownSeed: 4,
     changes: [
       {
         file: `${SHARES}/outcomes.ts`,
-        find: "stored.state === 'InSession' && !hasSession(stored.label)",
-        replace: 'isLocked(stored)',
+        find: 'interrupted(range) : range;',
+        replace:
+          'interrupted(range) : isLocked(stored) ? { ...interrupted(range), dueMs: nowMs } : range;',
       },
     ],
   },

@@ -63,7 +63,6 @@ export const WRITE_PATH_BUGS: readonly PlantedBug[] = [
     what: "a member's response acknowledges everything that was sent to it",
     foundBy: LOSS,
     seeds: 130,
-    knownSeed: 2,
     changes: [
       {
         file: 'node/replication/follower.ts',
@@ -260,7 +259,7 @@ export const WRITE_PATH_BUGS: readonly PlantedBug[] = [
     what: 'a new leader knows only the last batch of each producer',
     foundBy: ['Progress', 'ProducerOrder'],
     seeds: 40,
-    knownSeed: 8,
+    knownSeed: 2,
     changes: [
       {
         file: 'node/replication/producerEntry.ts',
@@ -293,7 +292,7 @@ export const WRITE_PATH_BUGS: readonly PlantedBug[] = [
     what: 'a new leader takes the state of a replay point, without the batches after it',
     foundBy: ['ProducerKnown', 'ProducerOrder', 'Progress'],
     seeds: 250,
-    knownSeed: 79,
+    knownSeed: 65,
     changes: [
       {
         file: 'node/replication/producerFolds.ts',
