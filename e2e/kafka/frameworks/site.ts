@@ -89,7 +89,15 @@ export class Site {
     await producer.finish();
   }
 
-  /** Reads a topic's committed records. */
+  /** Waits for one committed record beyond a topic's present end. */
+  async awaitRecord(servers: string, topic: string): Promise<void> {
+    const command = ['kcat', '-C', '-q', '-b', servers, '-t', topic, '-o', 'end', '-c', '1'];
+    await retry(`a new record in ${topic}`, { deadlineMs: SETTLE_MS_MAX, everyMs: POLL_MS }, () =>
+      outputOf([...command, '-f', '%o\n'], this.file('kcat.log')),
+    );
+  }
+
+  /** Reads a topic's committed records. kcat sees the end only once a fetch returns nothing. */
   async read(servers: string, topic: string, ...options: string[]): Promise<Pair[]> {
     const command = ['kcat', '-C', '-e', '-q', '-Z', '-b', servers, '-t', topic, ...options];
     const lines = await outputOf([...command, '-f', '%k\t%s\n'], this.file('kcat.log'));

@@ -71,9 +71,8 @@ export class WordCount {
   }
 
   /** Waits for more output than there is now. */
-  async progress(): Promise<void> {
-    const { length } = await this.updates();
-    await eventually('Streams continues', async () => (await this.updates()).length > length, true);
+  progress(): Promise<void> {
+    return this.#site.awaitRecord(this.#servers, OUTPUT);
   }
 
   async reaches(count: number): Promise<void> {
