@@ -34,7 +34,9 @@ describe('encodeCommand() and decodeCommand()', () => {
     fc.assert(
       fc.property(commandOf(type), (command) => {
         const bytes = encodeCommand(command);
-        expect([bytes[0], bytes[1]]).toEqual([1, COMMAND_NUMBERS[type]]);
+        const level = command.type === 'RaiseFeatureLevel' ? command.level : 0;
+        const version = level >= 8 && level <= FEATURE_LEVEL_MAX ? level : 1;
+        expect([bytes[0], bytes[1]]).toEqual([version, COMMAND_NUMBERS[type]]);
         expect(decodeCommand(bytes)).toEqual(command);
       }),
       { numRuns: 60 },

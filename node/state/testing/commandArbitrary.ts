@@ -1,6 +1,7 @@
 /** Any command that its type allows, for codec properties; most make no sense to `apply`. */
 import fc from 'fast-check';
 import { OPERATIONS, RESOURCES } from '../../../base/access/access.ts';
+import { FEATURE_LEVEL_MAX } from '../../../base/cluster/features.ts';
 import { logIndex, nodeId, offset, segmentId } from '../../../base/units.ts';
 import { TOPIC_SETTING_NAMES } from '../../../base/configs/topicSettings.ts';
 import { USER_LIMIT_NAMES } from '../../../base/access/userLimits.ts';
@@ -206,7 +207,8 @@ const BY_TYPE: { readonly [T in CommandType]: fc.Arbitrary<Command> } = {
   SetConfig: fc.record({ ...typed('SetConfig'), config }),
   RaiseFeatureLevel: fc.record({
     ...typed('RaiseFeatureLevel'),
-    level: u32,
+    // The real levels, some of which change the command's version, would otherwise be rare.
+    level: fc.oneof(fc.nat(FEATURE_LEVEL_MAX + 1), u32),
     boots: fc.array(fc.record({ diskId: id, bootEpoch: u64 }), { maxLength: 3 }),
   }),
   CreateConfiguredTopic: fc.record({
