@@ -3,17 +3,20 @@
  * blocks.
  */
 import { supports } from '../../../base/cluster/features.ts';
-import type { Clock } from '../../../base/system/clock.ts';
+import type { Clock, Timer } from '../../../base/system/clock.ts';
 import { WalrusError } from '../../../base/errors.ts';
 import { KAFKA_PRODUCER_ID_MIN } from '../../../base/cluster/producerIds.ts';
 import type { ProducerIdentity } from '../../../protocol/producerPipeline.ts';
 import type { MetadataService } from '../../metadata/types.ts';
+import type { ApplyResult } from '../../state/applyResult.ts';
 import { MAX_PRODUCER_IDS_PER_BLOCK } from '../../state/limits.ts';
 
 /** The ids in a block, unless more callers wait. A node that stops leaves the rest unused. */
 const BLOCK_COUNT = 100;
 /** The rest of an older block is discarded: partitions may have evicted higher ids since. */
 const BLOCK_AGE_MS_MAX = 2000;
+/** How often a proposal is repeated, until the first of them succeeds, fails or times out. */
+export const REPEAT_MS = 1000;
 
 export class ProducerIds {
   readonly #metadata: MetadataService;
@@ -59,14 +62,27 @@ export class ProducerIds {
   }
 
   async #allocate(): Promise<void> {
-    const result = await this.#metadata.propose({
-      type: 'AllocateProducerIds',
-      count: Math.min(Math.max(BLOCK_COUNT, this.#waitingCount), MAX_PRODUCER_IDS_PER_BLOCK),
-    });
+    const result = await this.#propose();
     if (!result.ok) throw new WalrusError(result.code, result.message);
     if (result.value.type !== 'ProducerIds') return;
     this.#allocatedMs = this.#clock.monotonicMs();
     this.#next = result.value.first;
     this.#end = result.value.first + result.value.count;
+  }
+
+  /** All new producers would wait for a proposal that is lost, whereas a repeat only skips ids. */
+  async #propose(): Promise<ApplyResult> {
+    const { promise, resolve, reject } = Promise.withResolvers<ApplyResult>();
+    const send = (): Timer => {
+      const count = Math.min(Math.max(BLOCK_COUNT, this.#waitingCount), MAX_PRODUCER_IDS_PER_BLOCK);
+      this.#metadata.propose({ type: 'AllocateProducerIds', count }).then(resolve, reject);
+      return this.#clock.setTimer(REPEAT_MS, () => (timer = send()));
+    };
+    let timer = send();
+    try {
+      return await promise;
+    } finally {
+      timer.cancel();
+    }
   }
 }
