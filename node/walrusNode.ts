@@ -165,6 +165,7 @@ export class WalrusNode {
         this.seeding.meet(peer.clusterId);
         this.#generationWatch.meet(peer);
       },
+      allowsReceipts: () => supports(stateMachine.metadata, 'connectionReceipts'),
     });
     const parts = (): NodeParts | null => this.#parts;
     const pause = (ms: number): Promise<void> => entry.pause(ms);

@@ -119,6 +119,8 @@ export const FEATURES = {
   schemaRegistry: 9,
   /** Groups leave a node when its decommission begins. All nodes must agree on where they go. */
   groupEvacuation: 9,
+  /** A node confirms the bytes that arrive on each connection from a peer. */
+  connectionReceipts: 9,
 } as const;
 
 export type Feature = keyof typeof FEATURES;

@@ -158,6 +158,8 @@ export interface PeerMembership {
   standing(): GenerationStanding;
   /** Called when a handshake was rejected, by either side. */
   onMismatch(peer: ForeignPeer): void;
+  /** Whether all nodes understand the request for receipts (node/peers/receipts.ts). */
+  allowsReceipts(): boolean;
 }
 
 /** How well a node's generation of its cluster works (node/peers/rivalry.ts). */

@@ -16,9 +16,11 @@ import {
   isHello,
   openPeerFrame,
 } from '../../protocol/peer/envelope.ts';
+import { encodeReceipt } from '../../protocol/peer/receipt.ts';
 import { encodeTextReply, failureText } from '../../protocol/text.ts';
 import { HELLO_TIMEOUT_MS, TroubleLog, clusterMismatch } from './peerContext.ts';
 import type { PeerContext } from './peerContext.ts';
+import { ReceiptSender } from './receipts.ts';
 
 const WRONG_PORT = 'This is the peer port of a Walrus node: give its client port, 9091 by default';
 /** The correlation id of an answer to no request, before the connection closes. */
@@ -35,6 +37,7 @@ export interface IncomingListener {
 
 interface Connection {
   readonly stream: ByteStream;
+  readonly receipts: ReceiptSender;
   /** Nothing has arrived yet. */
   isNew: boolean;
   /**
@@ -71,7 +74,17 @@ export class IncomingPeers {
 
   accept(stream: ByteStream): StreamHandlers {
     const name = sourceIpOf(stream);
-    const connection: Connection = { stream, isNew: true, name, timer: undefined, from: undefined };
+    const receipts = new ReceiptSender(this.#context.clock, (receivedBytes) => {
+      for (const part of encodePeerFrame([encodeReceipt(receivedBytes)])) stream.write(part);
+    });
+    const connection: Connection = {
+      stream,
+      receipts,
+      isNew: true,
+      name,
+      timer: undefined,
+      from: undefined,
+    };
     if (this.#connections.size >= MAX_INCOMING) stream.destroy();
     else this.#connections.add(connection);
     connection.timer = this.#context.clock.setTimer(HELLO_TIMEOUT_MS, () => {
@@ -101,12 +114,14 @@ export class IncomingPeers {
         }
         if (connection.from !== undefined && connection.carriesRaft !== true)
           this.#listener.onBytes(connection.from, chunk.length);
+        receipts.noteReceived(chunk.length);
         const error = decoder.push(chunk);
         if (error !== null) this.#refuse(connection, decoder, error);
       },
       onDrain: () => undefined,
       onClose: () => {
         connection.timer?.cancel();
+        receipts.stop();
         decoder.stop();
         this.#connections.delete(connection);
       },
@@ -137,10 +152,10 @@ export class IncomingPeers {
       this.#refuse(connection, decoder, error);
     }
     // Outside of the try block: an error of the receiver is not the sender's fault.
-    if (message !== undefined && connection.from !== undefined) {
-      if (message[0] === MESSAGE_KIND.RAFT) connection.carriesRaft = true;
-      this.#listener.onMessage(connection.from, message);
-    }
+    if (message === undefined || connection.from === undefined) return;
+    if (message[0] === MESSAGE_KIND.RAFT) connection.carriesRaft = true;
+    if (message[0] === MESSAGE_KIND.RECEIPT) connection.receipts.start();
+    else this.#listener.onMessage(connection.from, message);
   }
 
   #onHello(connection: Connection, decoder: FrameDecoder, frame: Uint8Array): void {

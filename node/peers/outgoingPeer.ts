@@ -18,10 +18,13 @@ import {
   decodeHelloAnswer,
   encodeHello,
   encodePeerFrame,
+  openPeerFrame,
 } from '../../protocol/peer/envelope.ts';
+import { decodeReceipt, encodeReceiptRequest } from '../../protocol/peer/receipt.ts';
 import { HELLO_TIMEOUT_MS, clusterMismatch } from './peerContext.ts';
 import type { PeerContext, TroubleLog } from './peerContext.ts';
 import { isOtherGeneration } from './generation.ts';
+import { ReceiptWatch, STUCK_MS } from './receipts.ts';
 
 /** The pause after a failure. A peer that comes back is found within the maximum. */
 const REST = new Backoff({ minMs: 20, maxMs: 500 });
@@ -51,6 +54,8 @@ export class OutgoingPeer {
   readonly #onFailed: () => void;
   #state: State = 'idle';
   #stream: ByteStream | undefined;
+  /** Of the present connection. */
+  #receipts: ReceiptWatch | undefined;
   #waiting: Message[] = [];
   #waitingBytes = 0;
   #failures = 0;
@@ -93,6 +98,7 @@ export class OutgoingPeer {
     this.#checkSilence();
     if (!hasCapacityFor(bytes, this.queuedBytes, this.#context.maxQueueBytes)) return false;
     if (this.#state === 'ready') {
+      this.#requestReceipts();
       this.#write(parts, onReleased);
       return true;
     }
@@ -143,14 +149,25 @@ export class OutgoingPeer {
     const frame = encodePeerFrame(parts);
     const last = frame.length - 1; // the stream releases it last
     for (const [i, part] of frame.entries()) {
+      this.#receipts?.noteSent(part.length);
       this.#stream?.write(part, i === last ? onReleased : undefined);
     }
+  }
+
+  /** The feature level can rise while a connection is open. */
+  #requestReceipts(): void {
+    if (this.#receipts?.isStarted !== false || !this.#context.allowsReceipts()) return;
+    this.#receipts.start();
+    this.#write([encodeReceiptRequest()]);
   }
 
   #connect(): void {
     this.#state = 'connecting';
     this.#setTimer(HELLO_TIMEOUT_MS, () => {
       this.#fail(connectionFailed(this.#address, `no welcome within ${HELLO_TIMEOUT_MS} ms`));
+    });
+    this.#receipts = new ReceiptWatch(this.#context.clock, () => {
+      this.#replace('A connection is stuck', `nothing was delivered for ${STUCK_MS} ms`);
     });
     const handlers = this.#handlers();
     this.#stream = this.#context.network.connect(this.#address, handlers);
@@ -165,7 +182,9 @@ export class OutgoingPeer {
       maxFrameBytes: HELLO_FRAME_LIMIT_BYTES,
       what: 'peer answer',
       onFrame: (frame) => {
-        if (this.#isPresent(handlers.stream)) this.#onAnswer(frame);
+        if (!this.#isPresent(handlers.stream)) return;
+        if (this.#receipts?.isStarted === true) this.#onReceipt(frame, this.#receipts);
+        else this.#onAnswer(frame);
       },
     });
     const handlers = {
@@ -225,6 +244,15 @@ export class OutgoingPeer {
     this.#becomeReady();
   }
 
+  #onReceipt(frame: Uint8Array, receipts: ReceiptWatch): void {
+    try {
+      receipts.noteReceipt(decodeReceipt(openPeerFrame(frame)));
+    } catch (error) {
+      if (!(error instanceof WalrusError)) throw error;
+      this.#fail(connectionFailed(this.#address, error.message));
+    }
+  }
+
   #becomeReady(): void {
     this.#state = 'ready';
     this.#isHeard = true;
@@ -239,6 +267,7 @@ export class OutgoingPeer {
     const waiting = this.#waiting;
     this.#waiting = [];
     this.#waitingBytes = 0;
+    this.#requestReceipts();
     for (const { parts, onReleased } of waiting) this.#write(parts, onReleased);
   }
 
@@ -248,12 +277,14 @@ export class OutgoingPeer {
     this.#silentMs += Math.min(nowMs - this.#lastSentMs, GAP_MS_MAX);
     this.#lastSentMs = nowMs;
     if (this.#silentMs < SILENCE_MS) return;
+    this.#replace('A peer is silent', `nothing was heard for ${SILENCE_MS} ms`);
+  }
+
+  /** The next message opens a new connection. */
+  #replace(problem: string, reason: string): void {
     this.#leave('idle');
-    this.#trouble.report(
-      this.#address,
-      'A peer is silent: connecting again',
-      connectionFailed(this.#address, `nothing was heard for ${SILENCE_MS} ms`),
-    );
+    const error = connectionFailed(this.#address, reason);
+    this.#trouble.report(this.#address, `${problem}: connecting again`, error);
   }
 
   #fail(error: Error): void {
@@ -280,6 +311,8 @@ export class OutgoingPeer {
     this.#stream = undefined;
     this.#state = state;
     this.#timer?.cancel();
+    this.#receipts?.stop();
+    this.#receipts = undefined;
     this.#waiting = [];
     this.#waitingBytes = 0;
     stream?.destroy();

@@ -44,7 +44,7 @@ export interface PeerTransportOptions {
 
 /** What both directions need to know. */
 export type PeerContext = Required<Omit<PeerTransportOptions, 'onDropped'>> &
-  Pick<PeerMembership, 'onMismatch' | 'standing'>;
+  Pick<PeerMembership, 'onMismatch' | 'standing' | 'allowsReceipts'>;
 
 /** How long a hello or its answer may take. */
 export const HELLO_TIMEOUT_MS = 5_000;

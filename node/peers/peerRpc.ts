@@ -217,6 +217,8 @@ export class TransportPeerRpc implements PeerRpc {
       case MESSAGE_KIND.BUNDLE:
         for (const each of splitBundle(message)) this.#receive(from, each);
         break;
+      case MESSAGE_KIND.RECEIPT: // the transport handles these
+        break;
     }
   }
 

@@ -14,6 +14,7 @@
  *   peer gets messages but says nothing for `SILENCE_MS`, the connection is replaced. It is also
  *   replaced when the peer connects from a new IP address, since such a peer is not silent, and
  *   when other connections to a silent peer keep failing.
+ * - One connection can be stuck while the peer is heard on the others. Receipts find that.
  */
 import { AssertionError, assert } from '../../base/assert.ts';
 import type { WalrusError } from '../../base/errors.ts';
@@ -65,6 +66,7 @@ export class StreamPeerTransport implements PeerTransport {
       },
       standing: () => this.#membership?.standing() ?? { hasQuorum: false, hasMostNodes: false },
       onMismatch: (peer) => this.#membership?.onMismatch(peer),
+      allowsReceipts: () => this.#membership?.allowsReceipts() ?? false,
     };
     this.#onDropped = onDropped ?? (() => undefined);
     this.#incoming = new IncomingPeers(this.#context, {

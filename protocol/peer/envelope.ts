@@ -75,6 +75,7 @@ export const MESSAGE_KIND = {
   RPC_RESPONSE: 4,
   BUNDLE: 5,
   PROBE: 6,
+  RECEIPT: 7,
 } as const;
 export type MessageKind = (typeof MESSAGE_KIND)[keyof typeof MESSAGE_KIND];
 const MESSAGE_KINDS = Object.values(MESSAGE_KIND);
