@@ -6,8 +6,10 @@ import { KillableOperator } from './killableOperator.ts';
 import { TestedCluster, WHOLE, changed } from './testedCluster.ts';
 
 const MS_MAX = 400_000;
-/** 48 MiB, of which a node that leaves has about 30: it takes a while to move them. */
-const BULK_LINES = Array.from({ length: 3072 }, (_, index) => `${index} `.padEnd(16_383, 'x'));
+/** A partition's segments stay on the same nodes, so each node needs a partition of its own. */
+const BULK_TOPICS = [1, 2, 3, 4, 5].map((number) => `bulk-${number}`);
+/** 10 MiB in each topic, which take 20 s to move. */
+const BULK_LINES = Array.from({ length: 640 }, (_, index) => `${index} `.padEnd(16_383, 'x'));
 
 function digestOf(text: string): string {
   return createHash('sha256').update(text).digest('hex');
@@ -27,8 +29,7 @@ describe('a WalrusCluster under load, whose operator is killed after each of its
       drainTimeout: '10s',
       placement: { allowSharedHosts: true },
       storage: { size: '1Gi', storageClassName: GROWING },
-      // While clients write, copies may get only a tenth of it.
-      config: { moveBytesPerSecond: '2MiB' },
+      config: { moveBytesPerSecond: '512KiB' },
     });
     await sea.whole(5);
   });
@@ -62,8 +63,10 @@ describe('a WalrusCluster under load, whose operator is killed after each of its
     'a scale-in from five nodes to three is cancelled halfway, and then completed',
     async () => {
       const input = `${BULK_LINES.join('\n')}\n`;
-      await sea.walrus(['topic', 'create', 'bulk', '--segment-bytes', '1MiB']);
-      await sea.walrus(['produce', 'bulk'], input);
+      for (const topic of BULK_TOPICS) {
+        await sea.walrus(['topic', 'create', topic, '--segment-bytes', '1MiB']);
+        await sea.walrus(['produce', topic], input);
+      }
       const before = [await sea.uids(), await sea.disks()];
       const scale = (count: number) => sea.kubectl(['scale', 'wc/sea', `--replicas=${count}`]);
       let killedAfter: readonly string[] = [];
@@ -87,8 +90,10 @@ describe('a WalrusCluster under load, whose operator is killed after each of its
         { hosts: 5 },
       );
       expect(report).toMatchObject(WHOLE);
-      const read = await sea.walrus(['consume', 'bulk', '--max', String(BULK_LINES.length)]);
-      expect(digestOf(read)).toBe(digestOf(input));
+      for (const topic of BULK_TOPICS) {
+        const read = await sea.walrus(['consume', topic, '--max', String(BULK_LINES.length)]);
+        expect(digestOf(read)).toBe(digestOf(input));
+      }
       const claims = await sea.kubectl(['get', 'pvc', '-o=jsonpath={.items[*].metadata.name}']);
       expect(claims).toBe('data-sea-1 data-sea-2 data-sea-3');
       expect(killedAfter).toEqual(
