@@ -25,8 +25,7 @@ import { runUnwell } from './unwell/scenario.ts';
 import { releasedCommand } from './upgrade.ts';
 
 const walrus = [WALRUS];
-/** Under this load, copies move at a tenth of the limit, and a run would mostly wait for them. */
-const present = [...walrus, 'node', '--move-bytes-per-second', '200MiB'];
+const present = [...walrus, 'node'];
 /** Whose disk can be filled. */
 const SMALL_DISK_NODE = 2;
 
