@@ -1,6 +1,6 @@
 /**
  * Finds a connection that is stuck while the others to the same peer work. TCP backs off for each
- * connection by itself, up to minutes, and a firewall can forget a single one. Receipts count bytes
+ * connection separately, up to minutes, and a firewall can forget a single one. Receipts count bytes
  * and not messages, so a large message on a slow link shows progress too.
  */
 import { untilNextMultiple } from '../../base/scheduling/timeGrid.ts';
