@@ -1,7 +1,7 @@
 /**
  * Finds a connection that is stuck while the others to the same peer work. TCP backs off for each
- * connection separately, up to minutes, and a firewall can forget a single one. Receipts count bytes
- * and not messages, so a large message on a slow link shows progress too.
+ * connection separately, up to minutes, and a firewall can forget a single one. Receipts count
+ * bytes and not messages, so a large message on a slow link shows progress too.
  */
 import { untilNextMultiple } from '../../base/scheduling/timeGrid.ts';
 import type { Clock, Timer } from '../../base/system/clock.ts';
