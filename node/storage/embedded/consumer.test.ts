@@ -5,7 +5,7 @@ import { expect, test } from '@jest/globals';
 import { MIB } from '../../../base/units.ts';
 import { arenaPath } from '../geometry.ts';
 import { EmbeddedWorld } from '../testing/embeddedWorld.ts';
-import type { CancellableHandler } from './consumer.ts';
+import { CLOSE_WAIT_MS_MAX, type CancellableHandler } from './consumer.ts';
 import type { EmbeddedRecord } from './reader.ts';
 
 async function make(values: string) {
@@ -208,6 +208,36 @@ test('close() ends consume() although its handler hangs, and tells the handler',
   await world.settle(Promise.all([store.close(), done]));
   expect(signals.map(({ reason }): unknown => reason)).toMatchObject([{ code: 'SHUTTING_DOWN' }]);
   expect(world.open().topic('t').cursor('c').backlog).toBe(1);
+});
+
+test('after close(), consume() waits for a handler that finishes in time', async () => {
+  const { world, clock, store, cursor } = await make('a');
+  const events: string[] = [];
+  const done = cursor
+    .consume(async () => {
+      await new Promise<void>((resolve) => clock.setTimer(CLOSE_WAIT_MS_MAX - 1, resolve));
+      events.push('handled');
+    })
+    .then(() => events.push('ended'));
+  await world.settle(Promise.all([store.close().then(() => events.push('closed')), done]));
+  expect(events).toEqual(['closed', 'handled', 'ended']);
+  expect(clock.timerCount).toBe(0);
+  expect(world.open().topic('t').cursor('c').backlog).toBe(1);
+});
+
+test('a handler keeps the default of its second parameter, and a wrapper gets the signal', async () => {
+  const { world, store, topic } = await make('a');
+  const seen: unknown[] = [];
+  function forward(_: unknown, url: unknown = 'default'): void {
+    seen.push(url);
+  }
+  function wrapper(...all: unknown[]): void {
+    seen.push(all[1]);
+  }
+  const calls = [forward, wrapper].map((handler) => topic.cursor(handler.name).consume(handler));
+  await world.clock.advanceSettled(1000);
+  await world.settle(Promise.all([store.close(), ...calls]));
+  expect(seen).toEqual(['default', { signal: expect.any(AbortSignal) }]);
 });
 
 test('a handler that is cancelled has neither failed nor finished', async () => {

@@ -3,7 +3,7 @@ import { checkArgument, checkOptions, wholeNumber } from '../../../base/argument
 import type { Kind, OptionsOf } from '../../../base/arguments.ts';
 import { isWalrusError, messageOf, type WalrusError } from '../../../base/errors.ts';
 import { Backoff } from '../../../base/scheduling/backoff.ts';
-import type { Clock } from '../../../base/system/clock.ts';
+import type { Clock, Timer } from '../../../base/system/clock.ts';
 import type { Random } from '../../../base/system/random.ts';
 import type { Offset } from '../../../base/units.ts';
 import { SIGNAL, type EmbeddedRecord, type RecordReader } from './reader.ts';
@@ -12,6 +12,8 @@ import type { TopicLog } from './topicLog.ts';
 const DEFAULT_MAX_RECORDS = 1000;
 const RETRY_MS_MIN = 100;
 const DEFAULT_RETRY_MS_MAX = 30_000;
+/** After `close()`, how long the call waits for a callback of the program that is still running. */
+export const CLOSE_WAIT_MS_MAX = 5000;
 
 export interface ConsumeContext {
   /** Aborts at the signal of `consume()`, at `close()`, and when the cursor is deleted. */
@@ -21,7 +23,7 @@ export interface ConsumeContext {
 /** Gets at least one record. They count as done once it has returned, or its promise resolves. */
 export type ConsumeHandler = (records: EmbeddedRecord[]) => unknown;
 
-/** A handler that also takes the signal. */
+/** A handler that also takes the signal. Its second parameter must not have a default value. */
 export type CancellableHandler = (records: EmbeddedRecord[], context: ConsumeContext) => unknown;
 
 export interface ConsumeOptions {
@@ -74,6 +76,18 @@ interface Source {
   readonly log: TopicLog;
 }
 
+/**
+ * Releases up to 0.8.0 passed only the records, so `(records, url = DEFAULT_URL) => …` must keep
+ * its default value. Such a function has the length 1.
+ */
+function callHandler(
+  handler: CancellableHandler,
+  records: EmbeddedRecord[],
+  context: ConsumeContext,
+): unknown {
+  return handler.length === 1 ? (handler as ConsumeHandler)(records) : handler(records, context);
+}
+
 export class Consumer {
   readonly #host: ConsumerHost;
   readonly #source: Source;
@@ -100,22 +114,31 @@ export class Consumer {
       : checkOptions(OPTIONS, options);
   }
 
-  /** Does not wait for the program's callbacks after `close()`, as nothing can be committed. */
+  /**
+   * Nothing is committed after `close()`. But the program may release what its handler uses once
+   * this call has ended, so a running handler gets time to finish.
+   */
   async run(): Promise<void> {
     const { reader, log } = this.#source;
     const { signal } = this.#options;
-    const closed = Promise.withResolvers<undefined>();
+    const abandoned = Promise.withResolvers<undefined>();
+    const abandon = (): void => {
+      if (!this.#isCommitting) abandoned.resolve(undefined);
+    };
+    let closeTimer: Timer | undefined;
     const onAbort = (): void => this.#stop.abort(signal?.reason);
     const unwatch = log.watch(() => {
       const reason = log.ended ?? reader.ended;
       // Later, so that the program's listeners do not run in the middle of a change to the store.
       if (reason) void Promise.resolve().then(() => this.#stop.abort(reason));
-      if (reader.isOver(undefined) && !this.#isCommitting) closed.resolve(undefined);
+      if (reader.isOver(undefined))
+        closeTimer ??= this.#host.clock.setTimer(CLOSE_WAIT_MS_MAX, abandon);
     });
     signal?.addEventListener('abort', onAbort);
     try {
-      await Promise.race([this.#loop(), closed.promise]);
+      await Promise.race([this.#loop(), abandoned.promise]);
     } finally {
+      closeTimer?.cancel();
       unwatch();
       signal?.removeEventListener('abort', onAbort);
     }
@@ -154,7 +177,7 @@ export class Consumer {
   /** Returns whether the handler has finished. */
   async #handle(records: EmbeddedRecord[]): Promise<boolean> {
     try {
-      await this.#handler.call(undefined, records, { signal: this.#stop.signal });
+      await callHandler(this.#handler, records, { signal: this.#stop.signal });
       this.#failureCount = 0;
       return true;
     } catch (error) {
