@@ -26,6 +26,8 @@ import type { DiskLock } from '../../base/system/disk.ts';
 import { WalrusError, messageOf } from '../../base/errors.ts';
 import { diskError } from './diskErrors.ts';
 
+type Sqlite = typeof import('node:sqlite');
+
 const SQLITE_BUSY = 5;
 /** A journal file would need space, so a full disk could not be opened to free it. */
 const LOCK_SQL = 'PRAGMA journal_mode = MEMORY; BEGIN EXCLUSIVE';
@@ -143,11 +145,13 @@ function lockedError(file: string, cause?: unknown): WalrusError {
  * Loads SQLite without the warning that its API may change: only a few of its calls are used, and
  * they are tested.
  */
-function loadSqlite(): typeof import('node:sqlite') {
+function loadSqlite(): Sqlite {
   const emitWarning = process.emitWarning.bind(process);
   process.emitWarning = () => undefined;
   try {
-    return process.getBuiltinModule('node:sqlite');
+    const sqlite = process.getBuiltinModule('node:sqlite') as Sqlite | undefined;
+    if (sqlite !== undefined) return sqlite;
+    throw new Error(`Node.js 22.19 or newer is needed, and ${process.version} has no node:sqlite`);
   } finally {
     process.emitWarning = emitWarning;
   }
