@@ -5,6 +5,7 @@
 import { WalrusError, isWalrusError } from '../../../base/errors.ts';
 import { nodeId as asNodeId } from '../../../base/units.ts';
 import type { UpgradeStatus } from '../../../protocol/admin/types.ts';
+import { upgradeWaitText } from '../../../protocol/admin/upgrade.ts';
 import { APIS } from '../../../protocol/client/apis.ts';
 import { EMPTY } from '../../../protocol/client/codec.ts';
 import type { DecommissionNodeRequest } from '../../../protocol/client/decommissionNode.ts';
@@ -94,10 +95,8 @@ export class NodesAdmin {
     await metadata.barrier();
     if (!metadata.isLeader) throw refusal('NoLeader', 'This node is not the metadata leader');
     const status = isToFinish ? await levels.finish() : levels.status();
-    const { featureLevel, featureLevelMax, nodesBehind } = status;
-    if (!isToFinish || featureLevel === featureLevelMax) return status;
-    const why = `waits for nodes ${nodesBehind.join(', ')} to be up and run this version`;
-    throw refusal('NodesBehind', `Cannot finish the upgrade yet: it ${why}`);
+    if (!isToFinish || status.featureLevel === status.featureLevelMax) return status;
+    throw refusal('NodesBehind', `Cannot finish the upgrade yet: it ${upgradeWaitText(status)}`);
   }
 
   /** All of them are safe to retry. */
