@@ -204,7 +204,7 @@ const config = object(
     moveBytesPerSecond: Type.Optional(
       amountSetting('moveBytesPerSecond', {
         description:
-          'Caps the replicas that move to a node, per second. By default, they take what clients leave.',
+          'Caps the replicas that move to a node, per second. By default, they use the bandwidth that clients do not need.',
       }),
     ),
     groupRetention: Type.Optional(

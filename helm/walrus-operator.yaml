@@ -1023,8 +1023,8 @@ spec:
                     moveBytesPerSecond:
                       type: string
                       maxLength: 16
-                      description: "Caps the replicas that move to a node, per second. By default, they take what clients leave. From 64KiB to
-                        100GiB. Default: 100GiB."
+                      description: "Caps the replicas that move to a node, per second. By default, they use the bandwidth that clients do not
+                        need. From 64KiB to 100GiB. Default: 100GiB."
                       x-kubernetes-validations:
                         - rule: "self.matches('^[0-9]+(TiB|Ti|GiB|Gi|MiB|Mi|KiB|Ki|B)?$') && [double(self.find('^[0-9]+')) * {'': 1.0, 'TiB':
                             1099511627776.0, 'Ti': 1099511627776.0, 'GiB': 1073741824.0, 'Gi': 1073741824.0, 'MiB':

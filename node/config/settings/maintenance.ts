@@ -42,7 +42,8 @@ export const MAINTENANCE = {
     max: 100 * GIB,
     description:
       'Caps the replicas that move to this node, and those for a higher replication factor. By ' +
-      'default, they take what clients leave. Restoring missing replicas has no cap.',
+      'default, they use the bandwidth that clients do not need. Restoring missing replicas has ' +
+      'no cap.',
   }),
   balanceBytesPerSecond: bytes({
     default: 50 * MIB,
