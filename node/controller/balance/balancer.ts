@@ -51,7 +51,7 @@ export interface BalancerOptions extends LoadPollOptions {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly metrics: Metrics;
-  readonly sessions: Pick<Sessions, 'beatOf'>;
+  readonly sessions: Pick<Sessions, 'beatOf' | 'lapsedNodeIds'>;
   readonly roller: Pick<Roller, 'ask' | 'isBusy'>;
   readonly kafkaPartitions: KafkaPartitions;
   readonly bounds: { note(name: 'BalanceMoves'): void };
@@ -164,6 +164,7 @@ export class Balancer {
       isStrained: this.#isStrained,
       pressuredIds: this.#poll.pressure.pressuredIds,
       saturatedIds: this.#listBusy(SATURATED_PERCENT),
+      lapsedIds: this.#options.sessions.lapsedNodeIds(),
       ...viewPartitions({ metadata, nodes, history, hasKafkaWriters }),
     };
   }

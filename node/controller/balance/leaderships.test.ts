@@ -3,6 +3,7 @@
  */
 import { describe, expect, test } from '@jest/globals';
 import type { NodeId } from '../../../base/units.ts';
+import { WINDOW_MS } from '../../peers/health/lostTime.ts';
 import { ROUND_INTERVAL_MS } from './balancer.ts';
 import { RETURN_DELAY_MS } from './movePolicy.ts';
 import { Scenario } from '../testing/scenario.ts';
@@ -45,6 +46,21 @@ describe('leaderships', () => {
     );
     expect(counts.reduce((a, b) => a + b)).toBe(PARTITION_COUNT + 1);
     expect(spreadOf(counts)).toBeLessThan(2);
+  });
+
+  test('return to a node that was cut off only once it has stayed for a while', async () => {
+    const scenario = await Scenario.startSpread(PARTITION_COUNT);
+    const { cluster } = scenario;
+    const victim = scenario.followers().find((each) => each !== scenario.metadataLeader())!;
+    cluster.network.isolate(victim.address);
+    await cluster.run(3000);
+    cluster.network.heal();
+    await cluster.run(WINDOW_MS);
+    expect(scenario.metadataLeader().parts!.health.isDegraded(victim.nodeId)).toBe(false);
+    expect(ledBy(scenario, [victim.nodeId])).toEqual([0]);
+    await cluster.run(RETURN_DELAY_MS + PARTITION_COUNT * ROUND_INTERVAL_MS);
+    const all = cluster.machines.map(({ nodeId }) => nodeId);
+    expect(spreadOf(ledBy(scenario, all))).toBeLessThanOrEqual(2);
   });
 
   test('are even again a while after every node was killed and started in turn', async () => {

@@ -37,6 +37,8 @@ export interface BalanceView {
   readonly pressuredIds: readonly NodeId[];
   /** They take no load, however little is counted for them: their hosts may be slower. */
   readonly saturatedIds: readonly NodeId[];
+  /** They may be unwell, and then would only lose again what they are given. */
+  readonly lapsedIds: readonly NodeId[];
   /** Whether the event loop of any node with clients is busy. */
   readonly isStrained: boolean;
   /** A bounded sample of the partitions whose ensemble begins with a node. */
@@ -69,7 +71,7 @@ export function planByLoad(request: PlanRequest): Move[] {
   const sources = listIds(nodes.filter(isStaying)).filter((id) => sheet.getLoad(id) >= loadMin);
   const steps = searchMoves(sheet, {
     sources,
-    targets: listTargets(nodes).filter((id) => !saturatedIds.includes(id)),
+    targets: listTargets(request).filter((id) => !saturatedIds.includes(id)),
     tolerance: hasBegun ? TOLERANCE.loadOnceBegun : TOLERANCE.load,
     intakeMax: INTAKE_PART * Math.max(...sources.map((id) => sheet.getLoad(id))),
     triedCountMax: TRIED_COUNT_MAX,
@@ -98,7 +100,7 @@ export function planByCount(request: PlanRequest): Move[] {
   });
   const steps = searchMoves(new LoadSheet(request.nodes, partitions, fixed), {
     sources: listIds(staying),
-    targets: listTargets(request.nodes),
+    targets: listTargets(request),
     tolerance,
     intakeMax: Infinity,
     triedCountMax: Infinity,
@@ -146,7 +148,8 @@ function rankByTopic(partitions: readonly OpenPartition[]): {
  */
 export function planReturns(request: PlanRequest): Move[] {
   const available = listIds(request.nodes.filter(isAvailable));
-  const targets = listTargets(request.nodes.map((node) => ({ ...node, isEvacuating: false })));
+  const nodes = request.nodes.map((node) => ({ ...node, isEvacuating: false }));
+  const targets = listTargets({ ...request, nodes });
   const led = new Map(
     request.nodes.filter(isStaying).map(({ place, ledCount }) => [place.nodeId, ledCount]),
   );
@@ -181,9 +184,10 @@ export function isStaying(node: Candidate): boolean {
 }
 
 /** The placement would not let a worse disk lead. */
-function listTargets(nodes: readonly Candidate[]): NodeId[] {
+function listTargets({ nodes, lapsedIds }: BalanceView): NodeId[] {
   const bestRank = Math.min(1, ...nodes.filter(isAvailable).map(({ diskRank }) => diskRank));
-  return listIds(nodes.filter((node) => isStaying(node) && node.diskRank === bestRank));
+  const able = nodes.filter((node) => isStaying(node) && node.diskRank === bestRank);
+  return listIds(able).filter((id) => !lapsedIds.includes(id));
 }
 
 function listIds(nodes: readonly Candidate[]): NodeId[] {

@@ -1,6 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
 import { logIndex, segmentId } from '../../../base/units.ts';
 import { DAMAGED_IDS_MAX } from '../../../protocol/peer/requests.ts';
+import { WINDOW_MS } from '../../peers/health/lostTime.ts';
 import { serverId } from '../../raft/types.ts';
 import { Scheduler } from '../../sim/scheduler.ts';
 import { SimClock, SimProcess } from '../../sim/simProcess.ts';
@@ -39,6 +40,27 @@ test('a node is alive for a timeout after each heartbeat, and after an election'
   expect([sessions.aliveNodeIds(), sessions.drainingNodeIds()]).toEqual([[1], [1]]);
   await scheduler.run(3002);
   expect([sessions.aliveNodeIds(), sessions.drainingNodeIds()]).toEqual([[], []]);
+});
+
+test('a process that returns has lapsed for a window, unless it restarts', async () => {
+  const { scheduler, sessions, metadata } = start();
+  const lapsedAfterBeat = async (atMs: number, beat = BEAT): Promise<readonly number[]> => {
+    await scheduler.run(atMs);
+    expect(sessions.heard(beat, metadata)).toBe(true);
+    return sessions.lapsedNodeIds();
+  };
+  sessions.begin(metadata, new Set());
+  expect(await lapsedAfterBeat(2000)).toEqual([]); // it may only just have started
+  expect(await lapsedAfterBeat(2999)).toEqual([]);
+  expect(await lapsedAfterBeat(4000)).toEqual([1]);
+  for (let ms = 500; ms < WINDOW_MS; ms += 500)
+    expect(await lapsedAfterBeat(4000 + ms)).toEqual([1]);
+  expect(await lapsedAfterBeat(4000 + WINDOW_MS)).toEqual([]);
+
+  expect(await lapsedAfterBeat(6000 + WINDOW_MS)).toEqual([1]);
+  const bootEpoch = BEAT.bootEpoch + 1;
+  metadata.disks.set(ONE.diskId, { ...metadata.disks.get(ONE.diskId)!, bootEpoch });
+  expect(await lapsedAfterBeat(8000 + WINDOW_MS, { ...BEAT, bootEpoch })).toEqual([]);
 });
 
 test('after an election, a Raft peer gets only part of a timeout, unless it responds', async () => {

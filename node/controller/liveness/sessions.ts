@@ -16,6 +16,7 @@ import { leaseMsOf } from '../../config/timing.ts';
 import { DAMAGED_IDS_MAX } from '../../../protocol/peer/requests.ts';
 import type { DamagedCopy, HeartbeatRequest } from '../../../protocol/peer/requests.ts';
 import type { Health } from '../../peers/health/health.ts';
+import { WINDOW_MS } from '../../peers/health/lostTime.ts';
 import { nodeOfServer, serverId } from '../../raft/types.ts';
 import type { ServerId } from '../../raft/types.ts';
 import type { IndexedMetadata } from '../../state/mutableMetadata.ts';
@@ -95,6 +96,8 @@ export class Sessions {
   readonly #withheld = new Map<string, Pick<LeaseState, 'bootEpoch' | 'appliedIndex'>>();
   /** Those that drained under the former leader. They may have stopped since. */
   #drainedBefore: readonly NodeId[] = [];
+  /** When each process last returned after it had counted as dead. */
+  readonly #revivedMs = new Map<NodeId, number>();
   #begunMs = Number.NEGATIVE_INFINITY;
   #commitIndex = logIndex(0);
 
@@ -121,6 +124,7 @@ export class Sessions {
     this.#sessions.clear();
     this.#leases.clear();
     this.#withheld.clear();
+    this.#revivedMs.clear();
     const atMs = this.#clock.monotonicMs();
     this.#begunMs = atMs;
     for (const [id, { diskId }] of metadata.nodes) {
@@ -185,11 +189,27 @@ export class Sessions {
     const due =
       appliedIndex < dueIndex ? { dueIndex, dueMs } : { dueIndex: this.#commitIndex, dueMs: atMs };
     const { graceMs } = this.#starvation;
+    this.#noteRevival(beat, atMs);
     this.#sessions.set(beat.nodeId, { beat, atMs, timeoutMs, graceMs, isSilent: false, ...due });
     if (this.isWithheld(beat)) return true;
     this.#withheld.delete(diskId);
     this.#leases.set(diskId, { bootEpoch, heardMs: atMs, appliedIndex });
     return true;
+  }
+
+  #noteRevival({ nodeId: id, diskId, bootEpoch }: HeartbeatRequest, atMs: number): void {
+    const last = this.#sessions.get(id)?.beat;
+    if (last?.diskId !== diskId || last.bootEpoch !== bootEpoch) this.#revivedMs.delete(id);
+    else if (!this.isAlive(id)) this.#revivedMs.set(id, atMs);
+  }
+
+  /**
+   * The nodes that have lately counted as dead although they did not restart. They may be unwell,
+   * which the health checks need up to their window to tell (U2).
+   */
+  lapsedNodeIds(): readonly NodeId[] {
+    const nowMs = this.#clock.monotonicMs();
+    return [...this.#revivedMs].filter(([, atMs]) => nowMs - atMs < WINDOW_MS).map(([id]) => id);
   }
 
   /**

@@ -113,6 +113,7 @@ export class ModelCluster {
       isStrained: this.saturatedIds.length > 0,
       pressuredIds: this.#pressure.pressuredIds,
       saturatedIds: this.saturatedIds,
+      lapsedIds: [],
       listPreferred: (id) =>
         (byLeader.get(id) ?? []).map(([at, layout]) => {
           return { key: `t/${at}`, topic: 't', layout, isIdle: false, hasKafkaWriters: true };
