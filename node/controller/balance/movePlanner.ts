@@ -37,7 +37,7 @@ export interface BalanceView {
   readonly pressuredIds: readonly NodeId[];
   /** They take no load, however little is counted for them: their hosts may be slower. */
   readonly saturatedIds: readonly NodeId[];
-  /** They may be unwell, and then would only lose again what they are given. */
+  /** Their sessions have recently expired. If they are unwell, a move would stall again. */
   readonly lapsedIds: readonly NodeId[];
   /** Whether the event loop of any node with clients is busy. */
   readonly isStrained: boolean;

@@ -204,8 +204,8 @@ export class Sessions {
   }
 
   /**
-   * The nodes that have lately counted as dead although they did not restart. They may be unwell,
-   * which the health checks need up to their window to tell (U2).
+   * The nodes whose sessions have recently expired without a restart. They may be unwell, and the
+   * health checks need time to find out (U2).
    */
   lapsedNodeIds(): readonly NodeId[] {
     const nowMs = this.#clock.monotonicMs();
