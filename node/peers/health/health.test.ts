@@ -1,5 +1,6 @@
 import { expect, jest, test } from '@jest/globals';
 import { between } from '../../../base/system/random.ts';
+import { MESSAGE_KIND } from '../../../protocol/peer/envelope.ts';
 import { EVENT_LOOP } from '../../../protocol/peer/eventLoop.ts';
 import { SimCluster } from '../../sim/simCluster.ts';
 import type { Machine } from '../../sim/simCluster.ts';
@@ -30,6 +31,28 @@ function degradedIn(cluster: SimCluster): number[] {
   const { health } = metadataLeader(cluster)!.parts!;
   return cluster.machines.map(({ nodeId }) => nodeId).filter((id) => health.isDegraded(id));
 }
+
+test('a node whose heartbeats often stall is degraded, although its probes arrive', async () => {
+  const cluster = await started();
+  const [first, second, victim] = cluster.machines as unknown as [Machine, Machine, Machine];
+  for (let count = 0; count < 4; count += 1) {
+    for (const { address } of [first, second])
+      cluster.network.cut(victim.address, address, [MESSAGE_KIND.PROBE]);
+    await cluster.run(1600);
+    cluster.network.heal();
+    await cluster.run(800);
+  }
+  expect(degradedIn(cluster)).toEqual([victim.nodeId]);
+});
+
+test.each([1000, 2500, 6000])('a single outage of %i ms degrades no node', async (outageMs) => {
+  const cluster = await started();
+  cluster.network.isolate(cluster.machines[2]!.address);
+  await cluster.run(outageMs);
+  cluster.network.heal();
+  await cluster.run(5000);
+  expect(degradedIn(cluster)).toEqual([]);
+});
 
 test.each([
   ['leader', 300],

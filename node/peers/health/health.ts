@@ -285,7 +285,7 @@ export class Health {
       this.#sampleCount % SAMPLES_PER_IDLE_REPORT === 0 ||
       this.#reports.has(self.nodeId) ||
       (metadata.isLeader && this.#logged.length > 0) ||
-      [...this.#links.values()].some(({ roundTrips }) => roundTrips.isLate)
+      [...this.#links.values()].some((link) => link.roundTrips.isLate || link.awaitsResponse)
     );
   }
 
@@ -293,10 +293,13 @@ export class Health {
     const { rpc, metadata } = this.#options;
     const degraded = metadata.isLeader ? this.#probation.all(nowMs) : [];
     for (const peer of peers) {
+      const link = this.#links.get(peer.nodeId);
+      link?.noteReportSent();
       rpc.call(peer.peerAddress, REPORT_HEALTH, { evidence, degraded }, REPORT_MS_MAX).then(
         () => this.#noteResponse(peer, nowMs),
         (error: unknown) => {
           if (!isWalrusError(error)) throw error; // otherwise, the next report repeats it
+          if (error.code !== 'TIMED_OUT') link?.noteResponse();
         },
       );
     }
@@ -313,6 +316,7 @@ export class Health {
       intervalMs: SAMPLES_PER_PROBE * PERIOD.sampleMs,
       followersMs: othersMs.length > 0 ? limitOfMost(othersMs) : Infinity,
     });
+    link.noteResponse();
     link.noteRunning();
     link.lost.add(lostMs, nowMs);
   }

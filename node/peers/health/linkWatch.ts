@@ -1,6 +1,7 @@
 /**
- * Whether the data from one peer flows. A probe shows that, and so does any steady stream of bytes,
- * because probes wait behind the records on a link that is merely full.
+ * Whether the link to one peer works. Probes test the connection for records, and responses to
+ * reports test the one for heartbeats. A node needs both, and TCP backs off for each separately.
+ * A steady stream of bytes excuses late probes and responses, because the link may merely be full.
  */
 import { KIB } from '../../../base/units.ts';
 import { LostTime, OUTAGE_MS_MAX, WINDOW_MS } from './lostTime.ts';
@@ -8,6 +9,13 @@ import { RoundTrips } from './roundTrips.ts';
 
 /** So many bytes count as a probe. */
 const PROGRESS_BYTES = 32 * KIB;
+
+interface Period {
+  /** The interval between samples. */
+  readonly sampleMs: number;
+  /** The silence or the wait that is a stall. */
+  readonly stallMs: number;
+}
 
 export class LinkWatch {
   /** The disk and boot of the peer. Another process gets another watch. */
@@ -18,6 +26,10 @@ export class LinkWatch {
   hasLease = true;
   /** Counted in samples, so a pause of this node is no evidence against the peer. */
   #silentMs = 0;
+  /** How long a response has been awaited, also in samples; null if none is. */
+  #unansweredMs: number | null = null;
+  /** Since the last sample in a stall, so that two stalls that overlap count once. */
+  #uncountedMs = 0;
   /** What has counted as lost since the peer has last shown that it runs. */
   #outageMs = 0;
   /** The peer's bytes at the last progress. */
@@ -32,6 +44,19 @@ export class LinkWatch {
     return this.#silentMs;
   }
 
+  get awaitsResponse(): boolean {
+    return this.#unansweredMs !== null;
+  }
+
+  noteReportSent(): void {
+    this.#unansweredMs ??= 0;
+  }
+
+  /** An error from the peer is a response too. */
+  noteResponse(): void {
+    this.#unansweredMs = null;
+  }
+
   noteProbe(hasLease: boolean): void {
     this.hasLease = hasLease;
     this.#hasProbe = true;
@@ -42,22 +67,29 @@ export class LinkWatch {
     this.#outageMs = 0;
   }
 
-  /** @param period - The interval between samples, and the silence that is a stall. */
-  sample(
-    receivedBytes: number,
-    nowMs: number,
-    period: { readonly sampleMs: number; readonly stallMs: number },
-  ): void {
-    if (this.#hasProbe || receivedBytes - this.#receivedBytes >= PROGRESS_BYTES) {
+  sample(receivedBytes: number, nowMs: number, period: Period): void {
+    const isStreaming = receivedBytes - this.#receivedBytes >= PROGRESS_BYTES;
+    if (this.#unansweredMs !== null)
+      this.#unansweredMs = isStreaming ? 0 : this.#unansweredMs + period.sampleMs;
+    if (this.#hasProbe || isStreaming) {
       this.#silentMs = 0;
       this.#outageMs = 0;
       this.#hasProbe = false;
       this.#receivedBytes = receivedBytes;
-      return;
+    } else {
+      this.#silentMs = Math.min(this.#silentMs + period.sampleMs, WINDOW_MS);
     }
-    this.#silentMs = Math.min(this.#silentMs + period.sampleMs, WINDOW_MS);
-    if (this.#silentMs < period.stallMs) return;
-    const lostMs = Math.min(period.sampleMs, OUTAGE_MS_MAX - this.#outageMs);
+    this.#countStall(nowMs, period);
+  }
+
+  /** A late response counts from its report on, but silence only once a probe is overdue. */
+  #countStall(nowMs: number, { sampleMs, stallMs }: Period): void {
+    const unansweredMs = this.#unansweredMs ?? 0;
+    this.#uncountedMs += sampleMs;
+    if (Math.max(this.#silentMs, unansweredMs) < stallMs) return;
+    const stalledMs = unansweredMs < stallMs ? sampleMs : Math.min(unansweredMs, this.#uncountedMs);
+    const lostMs = Math.min(stalledMs, OUTAGE_MS_MAX - this.#outageMs);
+    this.#uncountedMs = 0;
     this.#outageMs += lostMs;
     this.lost.add(lostMs, nowMs);
   }

@@ -21,6 +21,28 @@ test.each([
 });
 
 test.each([
+  ['responses from a distant region', { tookMs: 400, hasProbes: true, bytesPerMs: 0 }, 0],
+  ['responses that take 800 ms', { tookMs: 800, hasProbes: true, bytesPerMs: 0 }, 9600],
+  ['no responses on a full link', { tookMs: Infinity, hasProbes: true, bytesPerMs: 100 }, 0],
+  ['probes without responses', { tookMs: Infinity, hasProbes: true, bytesPerMs: 0 }, 10_000],
+  [
+    'no responses and no probes',
+    { tookMs: Infinity, hasProbes: false, bytesPerMs: 0 },
+    OUTAGE_MS_MAX,
+  ],
+])('ten seconds of %s', (_, { tookMs, hasProbes, bytesPerMs }, lostMs) => {
+  const link = new LinkWatch('');
+  link.noteReportSent();
+  for (let nowMs = 200; nowMs <= 10_000; nowMs += 200) {
+    if (hasProbes && nowMs % 400 === 0) link.noteProbe(true);
+    link.sample(bytesPerMs * nowMs, nowMs, { sampleMs: 200, stallMs: 600 });
+    if (nowMs % tookMs === 0) link.noteResponse();
+    if (nowMs % 400 === 0) link.noteReportSent();
+  }
+  expect(link.lost.totalMs(10_000)).toBe(lostMs);
+});
+
+test.each([
   ['a busy process', { lateMs: 800, cpuMs: 900, syncAgeMs: 900 }, [0, 0]],
   ['a paused process', { lateMs: 800, cpuMs: 20, syncAgeMs: 900 }, [800, 0]],
   ['a long sync', { lateMs: 0, cpuMs: 20, syncAgeMs: 900 }, [0, 900]],
