@@ -61,13 +61,20 @@ export class SpreadChecker {
 
   /** Once faults have stopped, the spread must return and stay. @throws {Violation} */
   async check(): Promise<void> {
-    for (let ms = 0; ms < RESTORED_MS_MAX && this.#crowded() !== null; ms += POLL_MS) {
+    for (let ms = 0; ms < RESTORED_MS_MAX && !this.#isRestored(); ms += POLL_MS) {
       await this.#cluster.run(POLL_MS);
     }
     await this.#cluster.run(KEPT_MS);
     const crowded = this.#crowded();
     if (crowded === null) return;
     throw new Violation('SpreadRestored', `${crowded} are not in three ${this.#kind}s`);
+  }
+
+  /** A probation outlasts its fault, and a new segment avoids that node even at a zone's cost. */
+  #isRestored(): boolean {
+    const health = metadataLeader(this.#cluster)?.parts?.health;
+    const isAnyDegraded = this.#cluster.machines.some(({ nodeId }) => health?.isDegraded(nodeId));
+    return !isAnyDegraded && this.#crowded() === null;
   }
 
   #crowded(): string | null {
