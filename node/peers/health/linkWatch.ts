@@ -28,7 +28,7 @@ export class LinkWatch {
   #silentMs = 0;
   /** How long a response has been awaited, also in samples; null if none is. */
   #unansweredMs: number | null = null;
-  /** Since the last sample in a stall, so that two stalls that overlap count once. */
+  /** The time since a stall was last counted. It keeps overlapping stalls from counting twice. */
   #uncountedMs = 0;
   /** What has counted as lost since the peer has last shown that it runs. */
   #outageMs = 0;
@@ -52,7 +52,7 @@ export class LinkWatch {
     this.#unansweredMs ??= 0;
   }
 
-  /** An error from the peer is a response too. */
+  /** Call it for any outcome of a report except a timeout. */
   noteResponse(): void {
     this.#unansweredMs = null;
   }
@@ -82,7 +82,7 @@ export class LinkWatch {
     this.#countStall(nowMs, period);
   }
 
-  /** A late response counts from its report on, but silence only once a probe is overdue. */
+  /** The whole wait for a late response counts. Silence counts only once a probe is overdue. */
   #countStall(nowMs: number, { sampleMs, stallMs }: Period): void {
     const unansweredMs = this.#unansweredMs ?? 0;
     this.#uncountedMs += sampleMs;

@@ -70,7 +70,7 @@ export class SpreadChecker {
     throw new Violation('SpreadRestored', `${crowded} are not in three ${this.#kind}s`);
   }
 
-  /** A probation outlasts its fault, and a new segment avoids that node even at a zone's cost. */
+  /** A node stays degraded after its fault. New segments avoid it, even if they lose a zone. */
   #isRestored(): boolean {
     const health = metadataLeader(this.#cluster)?.parts?.health;
     const isAnyDegraded = this.#cluster.machines.some(({ nodeId }) => health?.isDegraded(nodeId));
