@@ -9,7 +9,7 @@ import { afterAll, expect, test } from '@jest/globals';
 import { unpackArchive } from '../../base/testing/archive.ts';
 import { openStore } from './embedded.ts';
 
-const RELEASES = ['0.7.0', '0.8.0'];
+const RELEASES = ['0.7.0', '0.8.0', '0.9.0'];
 
 const root = fs.mkdtempSync(path.join(os.tmpdir(), 'walrus-released-'));
 

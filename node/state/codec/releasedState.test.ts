@@ -49,6 +49,7 @@ test.each([
   'snapshot-8.hex',
   'snapshot-9.hex',
   'snapshot-10.hex',
+  'snapshot-11.hex',
 ])('the released %s is read whole', (file) => {
   const hex = linesOf(file).join('');
   const state = decodeSnapshot(fromHex(hex));
@@ -65,6 +66,7 @@ test.each([
   ['0.6.0', 'log-6.txt', 'snapshot-8.hex'],
   ['0.7.0', 'log-7.txt', 'snapshot-9.hex'],
   ['0.8.0', 'log-8.txt', 'snapshot-10.hex'],
+  ['0.9.0', 'log-9.txt', 'snapshot-11.hex'],
 ])('a log of release %s leads to the same results and the same snapshot', (_, log, snapshot) => {
   const machine = new MetadataStateMachine();
   for (const line of linesOf(log)) {
