@@ -3742,9 +3742,9 @@ metadata:
   labels:
     app.kubernetes.io/name: walrus-operator
     app.kubernetes.io/instance: walrus
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0-dev"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: walrus-0.9.0
+    helm.sh/chart: walrus-0.10.0-dev
 spec:
   maxUnavailable: 1
   selector:
@@ -3761,9 +3761,9 @@ metadata:
   labels:
     app.kubernetes.io/name: walrus-operator
     app.kubernetes.io/instance: walrus
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0-dev"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: walrus-0.9.0
+    helm.sh/chart: walrus-0.10.0-dev
 ---
 # Source: walrus/templates/rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -3773,9 +3773,9 @@ metadata:
   labels:
     app.kubernetes.io/name: walrus-operator
     app.kubernetes.io/instance: walrus
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0-dev"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: walrus-0.9.0
+    helm.sh/chart: walrus-0.10.0-dev
 rules:
   - apiGroups: [walrus.io]
     resources: [walrusclusters]
@@ -3854,9 +3854,9 @@ metadata:
   labels:
     app.kubernetes.io/name: walrus-operator
     app.kubernetes.io/instance: walrus
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0-dev"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: walrus-0.9.0
+    helm.sh/chart: walrus-0.10.0-dev
 rules:
   - apiGroups: [walrus.io]
     resources: [walrustopics, walrususers]
@@ -3870,9 +3870,9 @@ metadata:
   labels:
     app.kubernetes.io/name: walrus-operator
     app.kubernetes.io/instance: walrus
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0-dev"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: walrus-0.9.0
+    helm.sh/chart: walrus-0.10.0-dev
 rules:
   - apiGroups: [walrus.io]
     resources: [walrusclusters, walrustopics, walrususers, walrusmirrors]
@@ -3886,9 +3886,9 @@ metadata:
   labels:
     app.kubernetes.io/name: walrus-operator
     app.kubernetes.io/instance: walrus
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0-dev"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: walrus-0.9.0
+    helm.sh/chart: walrus-0.10.0-dev
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -3908,9 +3908,9 @@ metadata:
   labels:
     app.kubernetes.io/name: walrus-operator
     app.kubernetes.io/instance: walrus
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0-dev"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: walrus-0.9.0
+    helm.sh/chart: walrus-0.10.0-dev
 rules:
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
@@ -3929,9 +3929,9 @@ metadata:
   labels:
     app.kubernetes.io/name: walrus-operator
     app.kubernetes.io/instance: walrus
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0-dev"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: walrus-0.9.0
+    helm.sh/chart: walrus-0.10.0-dev
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -3950,9 +3950,9 @@ metadata:
   labels:
     app.kubernetes.io/name: walrus-operator
     app.kubernetes.io/instance: walrus
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0-dev"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: walrus-0.9.0
+    helm.sh/chart: walrus-0.10.0-dev
 spec:
   replicas: 2
   selector:
@@ -3996,12 +3996,12 @@ spec:
           type: RuntimeDefault
       containers:
         - name: operator
-          image: walrus/walrus:0.9.0
+          image: walrus/walrus:0.10.0-dev
           imagePullPolicy: IfNotPresent
           args:
             - operator
             - --lease-name=walrus-operator
-            - --image=walrus/walrus:0.9.0
+            - --image=walrus/walrus:0.10.0-dev
             - --image-repository=walrus/walrus
             - --log-level=info
             - --resync=15

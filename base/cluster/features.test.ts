@@ -8,10 +8,10 @@ test('supports() is true from the level of a feature on', () => {
 
 test('no feature joins or leaves a released level', () => {
   const levels: readonly number[] = Object.values(FEATURES);
-  const counts = [2, 3, 4, 5, 6, 7, 8].map(
+  const counts = [2, 3, 4, 5, 6, 7, 8, 9].map(
     (level) => levels.filter((each) => each === level).length,
   );
-  expect(counts).toEqual([9, 8, 15, 9, 9, 2, 4]);
+  expect(counts).toEqual([9, 8, 15, 9, 9, 2, 4, 7]);
   expect(levels).toEqual(levels.toSorted((a, b) => a - b));
   expect(levels.at(-1)).toBe(FEATURE_LEVEL_MAX);
 });

@@ -121,6 +121,10 @@ export const FEATURES = {
   groupEvacuation: 9,
   /** A node confirms the bytes that arrive on each connection from a peer. */
   connectionReceipts: 9,
+
+  // Release 0.10.0, snapshot 12
+  /** A queue keeps its older failed records as ranges. */
+  failedRanges: 10,
 } as const;
 
 export type Feature = keyof typeof FEATURES;
