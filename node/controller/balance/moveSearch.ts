@@ -6,7 +6,8 @@
  * node stays where it is. No step makes an ensemble worse by the placement rule (Z4).
  */
 import type { NodeId } from '../../../base/units.ts';
-import { penalty, total } from '../placement/failureDomains.ts';
+import { crowding, penalty, total } from '../placement/failureDomains.ts';
+import type { Site } from '../placement/failureDomains.ts';
 import type { Layout, LoadSheet, WeightedPartition } from './loadSheet.ts';
 
 /** The moves of one round. Each takes a rollover. */
@@ -157,19 +158,22 @@ class MoveSearch {
       const taken = sheet.getShare(partition, to, layout) - sheet.getShare(partition, to);
       const gain = Math.min(shed, fromLoad - toLoad - taken);
       if (gain <= GAIN_PART_MIN * Math.max(shed, taken, 0)) continue;
-      if (this.#sumPenalties(layout) > this.#sumPenalties(before)) continue;
+      if (this.#isWorsePlaced(layout, before)) continue;
       const score = shed * (fromLoad - toLoad - taken);
       return { partition, layout, from, to, fromLoad, toLoad, score };
     }
     return undefined;
   }
 
-  #sumPenalties({ members }: Layout): number {
-    const sites = members.map((id) => this.#sheet.nodes.get(id));
-    return total(
-      sites.filter((site) => site !== undefined),
-      penalty,
+  /** Z4. A lower penalty is not enough: it may trade a zone for a better disk. */
+  #isWorsePlaced(after: Layout, before: Layout): boolean {
+    return [crowding, penalty].some(
+      (measure) => total(this.#getSites(after), measure) > total(this.#getSites(before), measure),
     );
+  }
+
+  #getSites({ members }: Layout): Site[] {
+    return members.map((id) => this.#sheet.nodes.get(id)).filter((site) => site !== undefined);
   }
 }
 

@@ -28,8 +28,8 @@ export interface Site extends Location {
   readonly isHealthy: boolean;
   readonly diskRank: DiskRank;
   /**
-   * It is degraded, or about to restart. It can be a member if needed, and a leader only if there
-   * is no other node.
+   * It is degraded, or about to restart. It is a member only if its zone has no other node to
+   * offer, and a leader only if there is no other node.
    */
   readonly isDraining: boolean;
 }
@@ -38,9 +38,10 @@ export interface Site extends Location {
 const STEP = 32;
 const SAME_HOST = STEP ** 5;
 const UNHEALTHY = STEP ** 4;
-const DRAINING = STEP ** 3;
-const FULL_DISK = STEP ** 2;
-const SAME_ZONE = STEP;
+const FULL_DISK = STEP ** 3;
+const SAME_ZONE = STEP ** 2;
+/** Below a shared zone: such a node still stores records, so it keeps its zone in the quorum. */
+const DRAINING = STEP;
 const POOR_DISK = 1;
 const DISK_PENALTIES = [0, POOR_DISK, FULL_DISK] as const;
 

@@ -86,6 +86,17 @@ describe('choosePlacement()', () => {
     expect(ids(placement.ensemble)).toEqual([1, 3, 4]);
   });
 
+  test('keeps a degraded node as a follower only if it is alone in its zone', () => {
+    const placed = (zones: string) => {
+      const nodes = [...zones].map((zone, at) => candidate(at + 1, { zone, isDraining: at === 0 }));
+      const { leader, ensemble } = choosePlacement(nodes, THREE, avoid(4));
+      const isFinal = !isBetterEnsemblePossible(nodes, ensemble, THREE);
+      return { leader: leader.nodeId, members: ids(ensemble), isFinal };
+    };
+    expect(placed('abbcc')).toEqual({ leader: 2, members: [1, 2, 4], isFinal: true });
+    expect(placed('abbca')).toEqual({ leader: 5, members: [2, 4, 5], isFinal: true });
+  });
+
   test('rotates the leadership away from the one before', () => {
     const all = [candidate(1), candidate(2), candidate(3)];
     const leaders = [1, 2, 3].map((id) => choosePlacement(all, THREE, avoid(id)).leader.nodeId);

@@ -45,7 +45,7 @@ export const PLACEMENT_BUGS: readonly PlantedBug[] = [
     changes: [
       {
         file: 'node/controller/placement/failureDomains.ts',
-        find: 'const SAME_ZONE = STEP;',
+        find: 'const SAME_ZONE = STEP ** 2;',
         replace: 'const SAME_ZONE = 0;',
       },
     ],
@@ -109,7 +109,7 @@ export const PLACEMENT_BUGS: readonly PlantedBug[] = [
     changes: [
       {
         file: 'node/controller/balance/moveSearch.ts',
-        find: 'this.#sumPenalties(layout) > this.#sumPenalties(before)',
+        find: 'this.#isWorsePlaced(layout, before)',
         replace: 'false',
       },
       {

@@ -61,20 +61,13 @@ export class SpreadChecker {
 
   /** Once faults have stopped, the spread must return and stay. @throws {Violation} */
   async check(): Promise<void> {
-    for (let ms = 0; ms < RESTORED_MS_MAX && !this.#isRestored(); ms += POLL_MS) {
+    for (let ms = 0; ms < RESTORED_MS_MAX && this.#crowded() !== null; ms += POLL_MS) {
       await this.#cluster.run(POLL_MS);
     }
     await this.#cluster.run(KEPT_MS);
     const crowded = this.#crowded();
     if (crowded === null) return;
     throw new Violation('SpreadRestored', `${crowded} are not in three ${this.#kind}s`);
-  }
-
-  /** A node stays degraded after its fault. New segments avoid it, even if they lose a zone. */
-  #isRestored(): boolean {
-    const health = metadataLeader(this.#cluster)?.parts?.health;
-    const isAnyDegraded = this.#cluster.machines.some(({ nodeId }) => health?.isDegraded(nodeId));
-    return !isAnyDegraded && this.#crowded() === null;
   }
 
   #crowded(): string | null {
