@@ -125,6 +125,8 @@ export const FEATURES = {
   // Release 0.10.0, snapshot 12
   /** A queue keeps its older failed records as ranges. */
   failedRanges: 10,
+  /** A forwarded batch can ask for the ack quorum without `min.insync.replicas`. */
+  majorityAcks: 10,
 } as const;
 
 export type Feature = keyof typeof FEATURES;

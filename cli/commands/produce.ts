@@ -88,7 +88,7 @@ export const produce: CommandBody = {
       kind: 'text',
       value: 'WHO',
       description:
-        "Replicas that must store a record before it is acknowledged. Kafka's acks=1 is leader, and its acks=all is quorum.",
+        "Replicas that must store a record before it is acknowledged. Kafka's acks=1 and acks=all are both quorum.",
       choices: ['leader', 'quorum', 'all'],
       default: 'quorum',
     },

@@ -1,4 +1,5 @@
 /** Writing records. */
+import { supports } from '../../base/cluster/features.ts';
 import { assert } from '../../base/assert.ts';
 import { WalrusError, isWalrusError } from '../../base/errors.ts';
 import type { Offset } from '../../base/units.ts';
@@ -9,7 +10,9 @@ import { PutPattern } from '../log/append/gathering.ts';
 import type { Origin } from '../log/append/handovers.ts';
 import type { TopicPuts } from '../log/append/putMerger.ts';
 import type { PutOwner } from '../log/append/putProducer.ts';
-import { batchLimitOf, replicasBeyondQuorum, admitBatches } from '../log/append/topicPolicy.ts';
+import { replicasBeyondQuorum } from '../log/append/ackPolicy.ts';
+import type { RequestedAcks } from '../log/append/ackPolicy.ts';
+import { batchLimitOf, admitBatches } from '../log/append/topicPolicy.ts';
 import { onTopic, onTransactionalId } from '../security/guard.ts';
 import type { Principal } from '../security/principal.ts';
 import { OVERLOADED_MESSAGE } from '../server/serverContext.ts';
@@ -174,9 +177,11 @@ export class TopicWriter {
     );
   }
 
-  /** Whether `min.insync.replicas` requires more than the quorum. */
-  get exceedsQuorum(): boolean {
-    return replicasBeyondQuorum(this.#backend.context, this.#topic) > 0;
+  /** The acks that wait for the ack quorum, even if `min.insync.replicas` requires more. */
+  get majorityAcks(): RequestedAcks {
+    const { context } = this.#backend;
+    if (replicasBeyondQuorum(context, this.#topic, 'quorum') === 0) return 'quorum';
+    return supports(context.parts.metadata.state, 'majorityAcks') ? 'majority' : 'leader';
   }
 
   logStartOffset(partition: number): Offset | undefined {

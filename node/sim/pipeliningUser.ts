@@ -10,6 +10,7 @@ import {
 } from './checkers/appendOrder.ts';
 import { DRAIN_MS_MIN } from './handoverScenarios.ts';
 import { History, Violation } from './history.ts';
+import { LeaderAcksProducer } from './leaderAcksProducer.ts';
 import { PipeliningProducer } from './pipeliningProducer.ts';
 import type { RunPlan } from './plan.ts';
 import { readAll } from './reader.ts';
@@ -38,6 +39,7 @@ export class PipeliningUser {
   readonly #random: SeededRandom;
   readonly #refreshing: readonly PipeliningProducer[];
   readonly #redirected: Producer[] = [];
+  readonly #leaderAcks: LeaderAcksProducer | undefined;
   /** From when all nodes have heard of each other, until the first one drains. */
   readonly #healthy = { fromMs: DISAGREEMENT_MS_MAX, untilMs: 0 };
 
@@ -53,6 +55,7 @@ export class PipeliningUser {
       { name: 'b', idleMs: between(random, 0, IDLE_MS_MAX) },
     ].map((own) => new PipeliningProducer({ ...common, ...own, batchCount }));
     if (!options.plan.scenarios.includes('plannedHandover')) return;
+    this.#leaderAcks = new LeaderAcksProducer({ ...common, name: 'f', batchCount });
     const redirected = { ...common, idleMs: 0, batchCount };
     this.#redirected.push(
       new PipeliningProducer({ ...redirected, name: 'c', software: 'librdkafka' }),
@@ -66,13 +69,14 @@ export class PipeliningUser {
   }
 
   get isDone(): boolean {
-    return this.#producers.every(({ isDone }) => isDone);
+    return this.#producers.every(({ isDone }) => isDone) && this.#leaderAcks?.isDone !== false;
   }
 
   start(): void {
     if (this.isDone) return;
     this.#options.createTopic(PARTITION.topic);
     for (const producer of this.#refreshing) producer.start();
+    this.#leaderAcks?.start();
     // They keep their first leader, so they wait until the new nodes have heard of each other.
     for (const producer of this.#redirected)
       this.#options.cluster.scheduler.schedule(DISAGREEMENT_MS_MAX, () => producer.start());
@@ -100,6 +104,7 @@ export class PipeliningUser {
     const named = this.#producers.flatMap((each) => each.named);
     checkLeaderKept(named, this.#healthy);
     for (const producer of this.#producers) checkHandoverUnnoticed(producer.sent, log);
+    this.#leaderAcks?.check(log);
   }
 
   async #read(): Promise<string[]> {

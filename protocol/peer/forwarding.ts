@@ -25,13 +25,17 @@ const ORDERED_APPEND_REQUEST = struct({
   index: u64,
   /** The sender needs no more verdicts below this index. */
   settledBelow: u64,
-  /** `mirror`, from feature level 5: at a quorum, and only at the batch's own offset. */
-  acks: choice({ ...ACKS, mirror: 4 }, 'acks'),
+  /**
+   * `mirror`, from feature level 5: at a quorum, and only at the batch's own offset. `majority`,
+   * from level 10: at the ack quorum, whatever `min.insync.replicas` says.
+   */
+  acks: choice({ ...ACKS, mirror: 4, majority: 5 }, 'acks'),
   timeoutMs: u32,
   /** One validated batch. Empty in a probe, which only requests the verdict again. */
   batch: LAST_BYTES,
 });
 export type OrderedAppend = ValueOf<typeof ORDERED_APPEND_REQUEST>;
+export type ForwardedAcks = OrderedAppend['acks'];
 
 export interface StoredBatch extends ProducedBatch {
   /** The log append time; -1 if the batch keeps its producer's timestamps. */

@@ -5,7 +5,6 @@ import { invalidRecordsOf } from '../../../protocol/invalidRecords.ts';
 import type { RequestOf, ResponseOf } from '../../../protocol/kafka/api.ts';
 import { KAFKA_ERROR } from '../../../protocol/kafka/errors.ts';
 import type { produce as api } from '../../../protocol/kafka/messages/produce.ts';
-import type { Acks } from '../../../protocol/client/produce.ts';
 import {
   BATCH_HEADER_BYTES,
   isTransactional,
@@ -32,10 +31,11 @@ type Topic = NonNullable<ResponseOf<typeof api>['responses']>[number];
 type Partition = NonNullable<Topic['partitionResponses']>[number];
 
 /**
- * `acks=all` means all that count for the commit, as it does for Kafka's in-sync replicas. Nobody
- * waits for `acks=0`, so its batches stay queued until they are safe.
+ * Each waits for the ack quorum. `acks=1` is the default of several clients, and a leader that is
+ * replaced would lose what only it has stored. Nobody waits for `acks=0`, so its batches stay
+ * queued until they are safe.
  */
-const ACKS: Readonly<Record<number, Acks>> = { 0: 'quorum', 1: 'leader', [-1]: 'quorum' };
+const VALID_ACKS: readonly number[] = [0, 1, -1];
 /**
  * Kafka applies a request's timeout only with `acks=all`. Other batches wait at least this long.
  */
@@ -134,16 +134,15 @@ function appendToTopic(
 ): Written {
   const { request, call, onEnded } = writing;
   const partitionResponses = new Array<Partition>(partitionData.length);
-  const level = ACKS[request.acks];
   let writer: TopicWriter | undefined;
   partitionData.forEach(({ index, records }, at) => {
-    if (level === undefined) {
+    if (!VALID_ACKS.includes(request.acks)) {
       partitionResponses[at] = { index, errorCode: KAFKA_ERROR.INVALID_REQUIRED_ACKS };
       onEnded();
       return;
     }
     const batches = records ?? new Uint8Array(0);
-    const write = { topic: name, partition: index, sequence: readSequence(batches), level };
+    const write = { topic: name, partition: index, sequence: readSequence(batches) };
     const respond = (response: Partition): void => {
       partitionResponses[at] = response;
       onEnded();
@@ -244,7 +243,6 @@ interface Write {
   readonly topic: string;
   readonly partition: number;
   readonly sequence: BatchSequence | null;
-  readonly level: Acks;
 }
 
 function store(
@@ -253,7 +251,7 @@ function store(
   { request: { acks, timeoutMs }, call }: Writing,
   done: OnProduced,
 ): void {
-  const { topic, partition, level } = write;
+  const { topic, partition } = write;
   writer.checkSize(batches.length);
   const request = {
     topic,
@@ -261,7 +259,7 @@ function store(
     batches,
     isKafka: true,
     // `min.insync.replicas` applies only to `acks=all`.
-    acks: acks === 0 && writer.exceedsQuorum ? 'leader' : level,
+    acks: acks === -1 ? 'quorum' : writer.majorityAcks,
     timeoutMs: Math.max(timeoutMs, acks === -1 ? 0 : TIMEOUT_MS_MIN),
   };
   const hasNoProducerId = batches.length >= BATCH_HEADER_BYTES && producerIdOf(batches, 0) < 0;

@@ -7,6 +7,7 @@ import { APIS } from '../../../protocol/client/apis.ts';
 import type { ProduceRequest, ProduceResponse } from '../../../protocol/client/produce.ts';
 import type { StoredBatch } from '../../../protocol/peer/forwarding.ts';
 import { BATCH_HEADER_BYTES, producerIdOf } from '../../../protocol/recordBatch.ts';
+import type { RequestedAcks } from './ackPolicy.ts';
 import type { AppendQueues } from './appendQueues.ts';
 import { releasedError } from './stall.ts';
 import type { Append, AppendDone } from './queuedBatch.ts';
@@ -21,7 +22,9 @@ const TIMEOUT_MS_MAX = 600_000;
 /** The pause between lookups of a partition while the metadata is unavailable. */
 const LOOKUP_RETRY_MS = 50;
 
-export type ProduceCall = ProduceRequest & Pick<Append, 'isKafka'>;
+export interface ProduceCall extends Omit<ProduceRequest, 'acks'>, Pick<Append, 'isKafka'> {
+  readonly acks: RequestedAcks;
+}
 
 export interface Produced extends ProduceResponse {
   readonly batches: readonly StoredBatch[];
@@ -135,7 +138,7 @@ export class Appender {
    * Waits until the partition is known here. A batch without a producer id waits for its whole
    * timeout, as in the queue: after an early rejection, later batches would overtake its retry.
    */
-  async #findPartition(request: ProduceRequest): Promise<void> {
+  async #findPartition(request: ProduceCall): Promise<void> {
     const { batches: bytes } = request;
     const { clock } = this.#context;
     const mayRetry = bytes.length < BATCH_HEADER_BYTES || producerIdOf(bytes, 0) >= 0;

@@ -10,7 +10,8 @@ import { recordsCountOf } from '../../../protocol/recordBatch.ts';
 import type { BatchAdmission } from '../../segments/transactions/markerWriter.ts';
 import type { ServerContext } from '../../server/serverContext.ts';
 import type { PartitionName } from '../router.ts';
-import { ackLevelOf, stampBatch } from './topicPolicy.ts';
+import { ackLevelOf, checkDuplicate, replicasBeyondQuorum } from './ackPolicy.ts';
+import { stampBatch } from './topicPolicy.ts';
 
 /** Called once. */
 export type OnVerdict = (verdict: BatchVerdict) => void;
@@ -58,7 +59,8 @@ export function appendAsLeader(
   const isMirrored = acks === 'mirror';
   const appendTimeMs = isMirrored ? -1 : stampBatch(context, topic, bytes);
   // A commit does not check its records, so each must be safe once it is acknowledged.
-  const wanted = isMirrored || (acks === 'leader' && isOfTransaction(bytes)) ? 'quorum' : acks;
+  const isWeak = acks === 'leader' || acks === 'majority';
+  const wanted = isMirrored || (isWeak && isOfTransaction(bytes)) ? 'quorum' : acks;
   const level = ackLevelOf(context, segmentId, wanted);
   if (level instanceof WalrusError) {
     done({ type: 'Failed', error: level });
@@ -75,7 +77,14 @@ export function appendAsLeader(
       metrics.committed(recordsCount, sizeBytes, nowMs - sentMs);
       parts.background.noteWrite('leader', sentMs, nowMs);
       const { baseOffset, isDuplicate } = outcome;
-      done({ type: 'Stored', baseOffset, isDuplicate, appendTimeMs });
+      const stored: BatchVerdict = { type: 'Stored', baseOffset, isDuplicate, appendTimeMs };
+      if (!isDuplicate || replicasBeyondQuorum(context, topic, wanted) === 0) {
+        done(stored);
+        return;
+      }
+      void checkDuplicate(context, { topic, partition }, { baseOffset, acks: wanted }).then(
+        (shortage) => done(shortage === null ? stored : { type: 'Failed', error: shortage }),
+      );
     },
   );
 }

@@ -92,7 +92,7 @@ export class RemoteLink implements LeaderLink {
 
   async #produce(request: OrderedAppend, timeoutMs: number): Promise<BatchVerdict | null> {
     const { acks } = request;
-    assert(acks !== 'mirror', 'A cluster with mirrors has no node of 0.2.0');
+    assert(acks !== 'mirror' && acks !== 'majority', 'Their levels exclude nodes of 0.2.0');
     const produce = { ...request, acks, batches: request.batch };
     const { batches } = await this.#rpc.call(this.#address, APIS.Produce, produce, timeoutMs);
     return batches[0] === undefined ? null : { type: 'Stored', ...batches[0], appendTimeMs: -1 };

@@ -3,8 +3,6 @@ import { isCompacted } from '../../../base/configs/cleanupPolicy.ts';
 import { WalrusError, isWalrusError } from '../../../base/errors.ts';
 import { FRAME_LIMIT_BYTES_MAX } from '../../../base/net/frameLimit.ts';
 import type { TopicSettings } from '../../../base/configs/topicSettings.ts';
-import type { SegmentId } from '../../../base/units.ts';
-import type { Acks } from '../../../protocol/client/produce.ts';
 import { REQUEST_OVERHEAD_BYTES } from '../../../protocol/client/sizeLimits.ts';
 import { checkProducedBatch, keyMissing } from '../../../protocol/producedBatch.ts';
 import {
@@ -17,7 +15,6 @@ import {
   maxTimestampOf,
 } from '../../../protocol/recordBatch.ts';
 import type { Compression } from '../../../protocol/recordBatch.ts';
-import type { AckLevel } from '../../replication/pendingAppends.ts';
 import { settingsOf } from '../../state/queries.ts';
 import type { ServerContext } from '../../server/serverContext.ts';
 import { recordTooLarge } from './recordLimit.ts';
@@ -198,39 +195,4 @@ export function stampBatch(context: ServerContext, topic: string, batch: Uint8Ar
   const nowMs = Math.floor(context.clock.wallMs());
   setLogAppendTime(batch, nowMs);
   return nowMs;
-}
-
-/**
- * `min.insync.replicas`, capped at the replication factor as in Kafka; 0 if a quorum satisfies it.
- */
-export function replicasBeyondQuorum(context: ServerContext, topic: string): number {
-  const { 'min.insync.replicas': wanted } = policyOf(context, topic);
-  if (wanted === undefined) return 0;
-  const { replicas = 1, ackQuorum = 1 } =
-    context.parts.metadata.state.topics.get(topic)?.replication ?? {};
-  const count = Math.min(Number(wanted), replicas);
-  return count > ackQuorum ? count : 0;
-}
-
-/**
- * Runs on the leader: how many members must store a batch for which a producer has requested
- * `acks`.
- * @returns an error if too few are alive. The batch would be stored, time out, and be stored again.
- */
-export function ackLevelOf(
-  context: ServerContext,
-  segmentId: SegmentId,
-  acks: Acks,
-): AckLevel | WalrusError {
-  const segment = context.parts.metadata.state.segments.get(segmentId);
-  if (segment === undefined || acks === 'leader') return acks;
-  const { topic, partition, ensemble } = segment;
-  const needed = replicasBeyondQuorum(context, topic);
-  if (needed === 0) return acks;
-  const { aliveNodeIds } = context.parts.session;
-  const liveCount = ensemble.filter(({ nodeId }) => aliveNodeIds.has(nodeId)).length;
-  if (liveCount >= needed)
-    return acks === 'quorum' && needed < ensemble.length ? 'allButOne' : 'all';
-  const why = `it has ${liveCount} live replicas, and with its min.insync.replicas it needs ${needed}`;
-  return new WalrusError('NOT_ENOUGH_REPLICAS', `Cannot append to ${topic}/${partition}: ${why}`);
 }

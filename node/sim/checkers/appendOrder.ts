@@ -50,13 +50,11 @@ export function checkAppendOrder(sent: readonly PipelinedBatch[], log: readonly 
   }
 }
 
-function responseProblem({ response, acks }: PipelinedBatch, offset: number): string | null {
+function responseProblem({ response }: PipelinedBatch, offset: number): string | null {
   if (response === null || response.errorCode === KAFKA_ERROR.REQUEST_TIMED_OUT) return null;
   const { errorCode, errorMessage, baseOffset, afterMs } = response;
-  if (errorCode === KAFKA_ERROR.NONE) {
-    const mayBeLost = acks === 1 && offset < 0;
-    return mayBeLost || offset === baseOffset ? null : `is not at its offset ${baseOffset}`;
-  }
+  if (errorCode === KAFKA_ERROR.NONE)
+    return offset === baseOffset ? null : `is not at its offset ${baseOffset}`;
   if (offset >= 0) return `is stored, but got error ${errorCode}`;
   if (lacksReplicas(errorMessage)) return null;
   const isEarly =
