@@ -125,6 +125,10 @@ export const FEATURES = {
   // Release 0.10.0, snapshot 12
   /** A queue keeps its older failed records as ranges. */
   failedRanges: 10,
+  /** The topic config `backup.enable`, instead of `remote.storage.enable`, decides on uploads. */
+  backupConfig: 10,
+  /** The peer request BlockSizes. */
+  blockSizes: 10,
   /** A forwarded batch can ask for the ack quorum without `min.insync.replicas`. */
   majorityAcks: 10,
 } as const;

@@ -2,7 +2,7 @@
 import type { BufferSource } from '../../base/binary/bufferPool.ts';
 import { WalrusError, isWalrusError } from '../../base/errors.ts';
 import type { Offset, SegmentId } from '../../base/units.ts';
-import { COMMITTED_SIZES } from '../../protocol/peer/committedSizes.ts';
+import { BLOCK_SIZES, COMMITTED_SIZES } from '../../protocol/peer/committedSizes.ts';
 import {
   COPY_SEGMENT,
   FENCE_SEGMENT,
@@ -70,6 +70,9 @@ export function serveReplicas(
     const error = await new Promise((resolve) => host.flushCatalog(resolve));
     return { sizes: error === null ? sizes : withRecords };
   });
+  rpc.handle(BLOCK_SIZES, ({ segmentIds }) => ({
+    sizes: segmentIds.flatMap((id) => service.blockSizeOf(id)),
+  }));
   rpc.handle(COMMITTED_SIZES, async ({ segmentIds }) => {
     const lookups = segmentIds.map((id) => deviceReads.run(() => service.committedSizeOf(id)));
     return { sizes: (await Promise.all(lookups)).flat() };
@@ -161,6 +164,15 @@ class ReplicaService {
       if (!isWalrusError(error)) throw error;
       return []; // it has just been found damaged
     }
+  }
+
+  /** It reads nothing from the disk. */
+  blockSizeOf(segmentId: SegmentId): SegmentSizesResponse['sizes'] {
+    const segment = this.#metadata.state.segments.get(segmentId);
+    const replica = this.#host.replica(segmentId);
+    if (segment === undefined || replica === undefined) return [];
+    const isPartial = replica.tail < (segment.endOffset ?? 0);
+    return isPartial ? [] : [{ segmentId, sizeBytes: replica.blockBytes }];
   }
 
   async read(

@@ -14,7 +14,7 @@ import { damageError, firstLost, unreadable } from './damage.ts';
 import { Loading } from './deviceReads.ts';
 import { formatDigest } from './digest.ts';
 import { frameBytes, type Frame } from './frame.ts';
-import { BLOCK_SPAN, placeOf } from './geometry.ts';
+import { BLOCK_SPAN, blockBytes, placeOf } from './geometry.ts';
 import type { LogCursor, ReplicaLog } from './replicaLog.ts';
 import { readBatches } from './replicaReader.ts';
 import type { IndexEntry } from './segmentIndex.ts';
@@ -135,6 +135,10 @@ export class StoredReplica implements Replica {
 
   get sizeBytes(): number {
     return this.#log.sizeBytes;
+  }
+
+  get blockBytes(): number {
+    return this.record.blocks.reduce((sum, { blockClass }) => sum + blockBytes(blockClass), 0);
   }
 
   append(batch: Uint8Array, credentials: AppendCredentials): Offset {

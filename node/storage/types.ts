@@ -131,6 +131,8 @@ export interface Replica {
   readonly fenceEpoch: number;
   /** Stored bytes, headers included. */
   readonly sizeBytes: number;
+  /** What its blocks take of the disk, which large batches may leave partly empty. */
+  readonly blockBytes: number;
   /** Set when a part of this copy is damaged or unreadable: it answers UNKNOWN as evidence (D1). */
   readonly damage: WalrusError | null;
   /**
@@ -212,6 +214,8 @@ export interface StorageUsage {
    * others have used up half of the ballast.
    */
   readonly roomBytes: number;
+  /** What the file system must gain before any record is stored, however many blocks are free. */
+  readonly lackingBytes?: number;
   /** The free space that a `SpaceReserve` holds back, in addition. */
   readonly reservedBytes?: number;
 }

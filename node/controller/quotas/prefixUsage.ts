@@ -3,6 +3,7 @@
  * its topic's replication factor. Temporary copies of moves, repairs and compaction do not count,
  * and neither do deleted replicas on a disk that is down: a team has no influence on them.
  */
+import { supports } from '../../../base/cluster/features.ts';
 import { inTurns, visitEach } from '../../../base/scheduling/sliced.ts';
 import type { Clock } from '../../../base/system/clock.ts';
 import type { SegmentId } from '../../../base/units.ts';
@@ -11,12 +12,13 @@ import type { PeerRpc } from '../../peers/types.ts';
 import type { MetadataChange } from '../../state/change.ts';
 import { partitionRecord } from '../../state/queries.ts';
 import type { PartitionRecord, SegmentRecord, TopicRecord } from '../../state/types.ts';
-import { replicaBytes } from '../../storage/geometry.ts';
-import { committedSizes } from '../retention/committedSizes.ts';
+import { estimateBlockBytes, requestBlockSizes } from './blockSizes.ts';
 import type { Usage } from './quotaVerdict.ts';
 
-/** After this time, a segment that cannot be measured counts as empty, so that a team recovers. */
+/** After this time, a segment that cannot be measured is estimated, so that a team recovers. */
 export const UNKNOWN_SIZE_MS_MAX = 30_000;
+/** The sealed segments that one round measures. A new metadata leader has to measure all. */
+const SEALED_COUNT_MAX = 10_000;
 
 export interface PrefixUsageOptions {
   readonly clock: Clock;
@@ -26,11 +28,11 @@ export interface PrefixUsageOptions {
 
 export interface Measurement {
   readonly byPrefix: ReadonlyMap<string, Usage>;
-  /** How many segments their leaders had to measure. */
+  /** How many segments the nodes had to measure. */
   readonly requestedCount: number;
 }
 
-/** What the metadata says about one replica of a partition. */
+/** One replica of a partition: its sealed segments that are measured, and the others. */
 interface PartitionSum {
   readonly segmentCount: number;
   readonly sizedBytes: number;
@@ -43,7 +45,7 @@ interface CoveredTopic {
   readonly sums: readonly PartitionSum[];
 }
 
-/** The last size that a segment's leader has reported; null if it never has. */
+/** The last reported size of a segment's blocks; null if there was none. */
 interface Report {
   readonly sizeBytes: number | null;
   readonly firstAskedMs: number;
@@ -52,8 +54,12 @@ interface Report {
 export class PrefixUsage {
   readonly #options: PrefixUsageOptions;
   /** A partition is added up again only after one of its segments has changed. */
-  readonly #sums = new WeakMap<PartitionRecord, PartitionSum>();
+  #sums = new WeakMap<PartitionRecord, PartitionSum>();
+  /** The blocks of sealed segments. A segment whose replicas change gets a new record. */
+  #measured = new WeakMap<SegmentRecord, number>();
   #reports: ReadonlyMap<SegmentId, Report> = new Map();
+  #isExact = false;
+  #nextSealedAt = 0;
 
   constructor(options: PrefixUsageOptions) {
     this.#options = options;
@@ -67,9 +73,10 @@ export class PrefixUsage {
 
   /** Calls must not overlap. */
   async measure(prefixes: readonly string[]): Promise<Measurement> {
+    this.#followFeatureLevel();
     const topics = await this.#findCovered(prefixes);
     const unsized = topics.flatMap(({ sums }) => sums.flatMap((sum) => sum.unsized));
-    await this.#requestSizes(unsized);
+    const requestedCount = await this.#requestSizes(unsized);
     const byPrefix = new Map(prefixes.map((each) => [each, { usedBytes: 0, isComplete: true }]));
     for (const topic of topics) {
       const { usedBytes, isComplete } = this.#addUp(topic);
@@ -78,7 +85,16 @@ export class PrefixUsage {
         usage.isComplete &&= isComplete;
       }
     }
-    return { byPrefix, requestedCount: unsized.length };
+    return { byPrefix, requestedCount };
+  }
+
+  /** Below the level, sizes are only estimates. */
+  #followFeatureLevel(): void {
+    const isExact = supports(this.#options.metadata.state, 'blockSizes');
+    if (isExact === this.#isExact) return;
+    this.#isExact = isExact;
+    this.#measured = new WeakMap();
+    this.#sums = new WeakMap();
   }
 
   async #findCovered(all: readonly string[]): Promise<readonly CoveredTopic[]> {
@@ -112,51 +128,60 @@ export class PrefixUsage {
     const records = partition.segments.flatMap((id) => segments.get(id) ?? []);
     const sum = {
       segmentCount,
-      sizedBytes: records.reduce((bytes, { sizeBytes }) => bytes + toBlockBytes(sizeBytes), 0),
-      unsized: records.filter(({ sizeBytes }) => sizeBytes === null),
+      sizedBytes: records.reduce((bytes, each) => bytes + (this.#measured.get(each) ?? 0), 0),
+      unsized: records.filter((each) => !this.#measured.has(each)),
     };
     this.#sums.set(partition, sum);
     return sum;
   }
 
   #onApplied(change: MetadataChange): void {
-    const metadata = this.#options.metadata.state;
     for (const id of change.segments) {
-      const segment = metadata.segments.get(id);
-      const partition = segment && partitionRecord(metadata, segment.topic, segment.partition);
-      if (partition !== undefined) this.#sums.delete(partition);
+      const segment = this.#options.metadata.state.segments.get(id);
+      if (segment !== undefined) this.#forgetSum(segment);
     }
   }
 
-  async #requestSizes(segments: readonly SegmentRecord[]): Promise<void> {
+  #forgetSum({ topic, partition }: SegmentRecord): void {
+    const record = partitionRecord(this.#options.metadata.state, topic, partition);
+    if (record !== undefined) this.#sums.delete(record);
+  }
+
+  /** @returns how many it has requested. */
+  async #requestSizes(segments: readonly SegmentRecord[]): Promise<number> {
     const { clock, rpc, metadata } = this.#options;
     const nowMs = clock.monotonicMs();
-    const sizes = await committedSizes(rpc, metadata.state, segments);
+    const sealed = segments.filter(({ state }) => state === 'SEALED');
+    // Segments without a reachable replica must not keep the others from their turn.
+    const first = sealed.length > SEALED_COUNT_MAX ? this.#nextSealedAt % sealed.length : 0;
+    const due = sealed.slice(first, first + SEALED_COUNT_MAX);
+    const requested = [...segments.filter(({ state }) => state !== 'SEALED'), ...due];
+    const sizes = await requestBlockSizes(rpc, metadata.state, requested);
+    this.#nextSealedAt = first + due.filter(({ segmentId }) => !sizes.has(segmentId)).length;
+    for (const segment of due) {
+      const sizeBytes = sizes.get(segment.segmentId);
+      if (sizeBytes === undefined) continue;
+      this.#measured.set(segment, sizeBytes);
+      this.#forgetSum(segment);
+    }
     this.#reports = new Map(
       segments.map(({ segmentId }) => {
         const { sizeBytes = null, firstAskedMs = nowMs } = this.#reports.get(segmentId) ?? {};
         return [segmentId, { sizeBytes: sizes.get(segmentId) ?? sizeBytes, firstAskedMs }];
       }),
     );
+    return requested.length;
   }
 
   #addUp({ replicas, sums }: CoveredTopic): Usage {
     const nowMs = this.#options.clock.monotonicMs();
-    const reports = sums
-      .flatMap(({ unsized }) => unsized)
-      .flatMap(({ segmentId }) => this.#reports.get(segmentId) ?? []);
-    const sizedBytes = sums.reduce((bytes, sum) => bytes + sum.sizedBytes, 0);
-    const reportedBytes = reports.reduce((bytes, each) => bytes + toBlockBytes(each.sizeBytes), 0);
-    return {
-      usedBytes: replicas * (sizedBytes + reportedBytes),
-      isComplete: reports.every(
-        (each) => each.sizeBytes !== null || nowMs - each.firstAskedMs >= UNKNOWN_SIZE_MS_MAX,
-      ),
-    };
+    let bytes = sums.reduce((total, sum) => total + sum.sizedBytes, 0);
+    let isComplete = true;
+    for (const segment of sums.flatMap(({ unsized }) => unsized)) {
+      const { sizeBytes = null, firstAskedMs = nowMs } = this.#reports.get(segment.segmentId) ?? {};
+      bytes += sizeBytes ?? estimateBlockBytes(segment.sizeBytes);
+      isComplete &&= sizeBytes !== null || nowMs - firstAskedMs >= UNKNOWN_SIZE_MS_MAX;
+    }
+    return { usedBytes: replicas * bytes, isComplete };
   }
-}
-
-/** An empty replica has no blocks. */
-function toBlockBytes(sizeBytes: number | null): number {
-  return sizeBytes === null || sizeBytes === 0 ? 0 : replicaBytes(sizeBytes);
 }

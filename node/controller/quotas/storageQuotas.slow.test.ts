@@ -76,6 +76,18 @@ test('usage counts every replica, and doctor reports it from 80%', async () => {
   expect(await severitiesAt(usedBytes)).toEqual(['warning']);
 });
 
+test('usage counts the blocks that large batches leave partly empty', async () => {
+  const usedOnDisks = (): number =>
+    world.cluster.machines.reduce((sum, { parts }) => sum + parts!.storage.usage().usedBytes, 0);
+  const before = usedOnDisks();
+  await world.create({ 'segment.bytes': String(2 * MIB) }, { name: 'shop.scans' });
+  const batch = keyedBatch([{ key: 'k', value: 'x'.repeat(530_000) }]);
+  for (let count = 0; count < 7; count += 1) expect(await produce('shop.scans', batch)).toBe(0);
+  await setQuota('shop.', 1024 * MIB);
+  const [quota] = await world.wait(client.admin.listStorageQuotas());
+  expect(quota?.usedBytes).toBe(usedOnDisks() - before);
+});
+
 test('each of two overlapping quotas applies', async () => {
   await createFilled('shop.logs.web');
   await world.create({}, { name: 'shop.orders' });
@@ -116,11 +128,13 @@ test.each([
 
 test('tombstones free a compacted topic, and do not pass for other records', async () => {
   await createFilled('shop.state', { 'cleanup.policy': 'compact' });
+  // One large record would keep a block of 1 MiB on each disk.
+  expect(await produce('shop.state', keyedBatch([{ key: 'small', value: 'kept' }]))).toBe(0);
   await world.create({}, { name: 'shop.events' });
   await setQuota('shop.', MIB);
   // The first pass leaves nothing dirty, so a few tombstones are far below the usual dirty ratio.
   await world.run(60_000);
-  const tombstones = KEYS.slice(1).map((key) => ({ key, value: null }));
+  const tombstones = KEYS.map((key) => ({ key, value: null }));
   const mixed = keyedBatch([...tombstones, { key: 'k', value: 'v' }]);
   expect(await produce('shop.state', mixed)).toBe(K.POLICY_VIOLATION);
   expect(await produce('shop.events', keyedBatch(tombstones))).toBe(K.POLICY_VIOLATION);
@@ -128,7 +142,7 @@ test('tombstones free a compacted topic, and do not pass for other records', asy
   await world.run(60_000);
   expect(await produce('shop.state')).toBe(0);
   const kept = (await world.fetch('shop.state')).flatMap(recordsIn);
-  expect(kept.filter(({ value }) => value === VALUE).map(({ key }) => key)).toEqual(['a']);
+  expect(kept.filter(({ value }) => value !== null).map(({ key }) => key)).toEqual(['small', 'k']);
 });
 
 test('a transaction that began below the quota can commit', async () => {

@@ -46,6 +46,10 @@ export class FakeReplica implements Replica {
     return this.#tail;
   }
 
+  get blockBytes(): number {
+    return this.sizeBytes;
+  }
+
   get sizeBytes(): number {
     return this.batches.reduce((sum, batch) => sum + batch.length, 0);
   }
