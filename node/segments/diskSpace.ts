@@ -10,10 +10,11 @@ import type { Logger } from '../../base/system/log.ts';
 import { GIB, MIB, sizeText } from '../../base/units.ts';
 import type { NodeId } from '../../base/units.ts';
 import type { BoundName } from '../../protocol/admin/doctor/findings/bounds.ts';
+import { DELETION_IS_USELESS } from '../../protocol/admin/types.ts';
 import { LIMIT_WARNING_RATIO } from '../../protocol/admin/limits.ts';
 import type { NodeFacts } from '../../protocol/peer/nodeFacts.ts';
 import type { MetadataService } from '../metadata/types.ts';
-import { ARENA_BYTES, ARENAS_MAX, BALLAST_BYTES, replicaBytes } from '../storage/geometry.ts';
+import { ARENA_BYTES, ARENAS_MAX, BALLAST_BYTES, CHUNK_BYTES } from '../storage/geometry.ts';
 import type { StorageEngine, StorageUsage } from '../storage/types.ts';
 import { CompactionReserve } from './compactionReserve.ts';
 import { FillForecast } from './fillForecast.ts';
@@ -56,6 +57,19 @@ export function nextLevel(now: SpaceLevel, roomBytes: number, marks: SpaceMarks)
     roomBytes < bytes * (isIn ? RETURN_FACTOR : 1);
   if (isBelow(marks.fullBytes, now === 'Full')) return 'Full';
   return isBelow(marks.lowBytes, now !== 'Enough') ? 'Low' : 'Enough';
+}
+
+/**
+ * The free space that the volume of a full disk needs, if deleting all records would leave it full;
+ * otherwise 0. A deletion frees blocks within the storage files, and gives the volume nothing back.
+ */
+function volumeShortfallOf(
+  { usedBytes, roomBytes, lackingBytes = 0 }: StorageUsage,
+  { fullBytes }: SpaceMarks,
+): number {
+  if (lackingBytes === 0 && roomBytes + usedBytes >= RETURN_FACTOR * fullBytes) return 0;
+  // The marks grow with the volume, and files grow by whole chunks.
+  return Math.ceil(lackingBytes + 2 * fullBytes - roomBytes + CHUNK_BYTES);
 }
 
 /** The heap that a start needs for each byte of blocks. It counts as half of the memory limit. */
@@ -173,7 +187,12 @@ export class DiskSpace {
     const reserves =
       `diskReserveBytes is ${sizeText(marksFor(marks, usage).fullBytes)}, and ` +
       `${sizeText(BALLAST_BYTES)} more is reserved for metadata${this.#reserve.describe(usage)}`;
-    const why = `${sizeText(roomBytes)} left for records; ${reserves}; ${usageText(allocatedBytes, fillers)}`;
+    const neededBytes = volumeShortfallOf(usage, marksFor(marks, usage));
+    const remedy =
+      neededBytes === 0
+        ? ''
+        : `; ${DELETION_IS_USELESS}: its volume needs ${sizeText(neededBytes)} more free space`;
+    const why = `${sizeText(roomBytes)} left for records; ${reserves}; ${usageText(allocatedBytes, fillers)}${remedy}`;
     const named = fillers.slice(0, NAMED_TOPICS_MAX);
     return new WalrusError('DISK_FULL', `The disk of node ${nodeId} is full (${why})`, {
       details: { node: nodeId, topics: named.map(([topic]) => topic).join(',') },
@@ -185,10 +204,10 @@ export class DiskSpace {
   #largestTopics(): readonly Filler[] {
     const { segments } = this.#options.metadata.state;
     const bytesOf = new Map<string, number>();
-    for (const { segmentId, sizeBytes } of this.#options.storage.eachReplica()) {
+    for (const { segmentId, blockBytes } of this.#options.storage.eachReplica()) {
       const topic = segments.get(segmentId)?.topic;
-      if (topic === undefined || sizeBytes === 0) continue;
-      bytesOf.set(topic, (bytesOf.get(topic) ?? 0) + replicaBytes(sizeBytes));
+      if (topic === undefined || blockBytes === 0) continue;
+      bytesOf.set(topic, (bytesOf.get(topic) ?? 0) + blockBytes);
     }
     return [...bytesOf].sort((a, b) => b[1] - a[1]);
   }

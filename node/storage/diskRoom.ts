@@ -34,5 +34,6 @@ export function usageOf(
     freeBytes,
     // Others have filled the disk: what is left is for the metadata.
     roomBytes: diskFreeBytes < CREATE_FREE_BYTES_MIN ? 0 : allocator.freeBytes + growthBytes,
+    ...(diskFreeBytes < CREATE_FREE_BYTES_MIN && { lackingBytes: BALLAST_BYTES - diskFreeBytes }),
   };
 }

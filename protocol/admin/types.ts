@@ -142,6 +142,9 @@ export interface DiskStatus {
   readonly syncMs: number | null;
 }
 
+/** Part of a `fullReason` if other files, not records, keep the disk full. */
+export const DELETION_IS_USELESS = 'deleting records would not help';
+
 /** From this `syncMs` on, a disk counts as hanging. */
 export const HANGING_SYNC_MS = 30_000;
 
@@ -453,5 +456,5 @@ export interface BlockedQueue {
   readonly group: string;
   readonly topic: string;
   readonly partition: number;
-  readonly cause: 'DeadLetters' | 'Locks' | 'Failures';
+  readonly cause: 'DeadLetters' | 'Locks' | 'Failures' | 'FailureLimit';
 }

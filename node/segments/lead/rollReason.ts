@@ -1,6 +1,6 @@
 /** Decides when a segment is full or old. Pure. */
 import { compactionConfigsOf, isCompacted } from '../../../base/configs/cleanupPolicy.ts';
-import { TIERED_SEGMENT_MS, isTiered } from '../../../base/configs/tieringConfigs.ts';
+import { TIERED_SEGMENT_MS, isBackedUp } from '../../../base/configs/tieringConfigs.ts';
 import { TOPIC_SETTINGS } from '../../../base/configs/topicSettings.ts';
 import type { TopicSettings } from '../../../base/configs/topicSettings.ts';
 import { MIB } from '../../../base/units.ts';
@@ -86,6 +86,6 @@ export function segmentAgeMaxMs(
 ): number {
   const { segmentMs = maxSegmentAgeMs, retentionMs = Infinity } = settings;
   const lagMs = isCompacted(settings) ? compactionConfigsOf(settings).lagMsMax : Infinity;
-  const uploadMs = isTiered(settings) ? TIERED_SEGMENT_MS : Infinity;
+  const uploadMs = isBackedUp(settings) ? TIERED_SEGMENT_MS : Infinity;
   return Math.min(segmentMs, retentionMs, uploadMs, Math.max(lagMs, TOPIC_SETTINGS.segmentMs.min));
 }

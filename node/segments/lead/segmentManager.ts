@@ -5,6 +5,8 @@
  * Invariant: a SegmentLeader exists only for a segment whose record names this disk and this boot
  * (W1), and at most one per partition accepts appends.
  */
+import { LogThrottle } from '../../../base/scheduling/logThrottle.ts';
+import type { LogFields } from '../../../base/system/log.ts';
 import { supports } from '../../../base/cluster/features.ts';
 import { BatchingClock } from '../../../base/scheduling/batchingClock.ts';
 import { sleep } from '../../../base/system/clock.ts';
@@ -43,6 +45,7 @@ import { SegmentCloser } from './segmentCloser.ts';
 import { whyNotNext, whyNotWritable } from './mirrorGate.ts';
 
 const OPEN_RETRY_MS = 100;
+const FAILURE_LOG_MS = 10_000;
 
 export interface SegmentManagerOptions extends Pick<
   SegmentLeaderOptions,
@@ -76,6 +79,10 @@ export class SegmentManager implements SegmentAppender {
   readonly #spares: SpareBatches;
   readonly #windows = new CatchUpWindows();
   #isStopped = false;
+  readonly #logThrottles = {
+    warn: new LogThrottle(FAILURE_LOG_MS),
+    error: new LogThrottle(FAILURE_LOG_MS),
+  };
 
   constructor(options: SegmentManagerOptions) {
     this.#options = options;
@@ -283,10 +290,7 @@ export class SegmentManager implements SegmentAppender {
     } catch (error) {
       if (!isWalrusError(error)) throw error;
       this.#failures.set(segmentId, this.#options.space.explain(error));
-      this.#options.logger.log('error', 'cannot open a segment', {
-        segmentId,
-        error: error.message,
-      });
+      this.#logFailure('error', 'cannot open a segment', { segmentId, error: error.message });
       // A full disk may get space again before another node takes over.
       this.#options.clock.setTimer(OPEN_RETRY_MS, () => {
         const current = this.#options.metadata.state.segments.get(segmentId);
@@ -295,6 +299,13 @@ export class SegmentManager implements SegmentAppender {
     } finally {
       this.#opening.delete(segmentId);
     }
+  }
+
+  /** One cause, such as a full disk, fails every segment at each retry. */
+  #logFailure(level: 'warn' | 'error', message: string, fields: LogFields): void {
+    const { clock, logger } = this.#options;
+    if (!this.#logThrottles[level].allows(clock.monotonicMs())) return;
+    logger.log(level, message, { ...fields, failingSegments: this.#failures.size });
   }
 
   /**
@@ -309,7 +320,7 @@ export class SegmentManager implements SegmentAppender {
         if (!isWalrusError(error)) throw error;
         const { segmentId } = segment;
         this.#failures.set(segmentId, error);
-        this.#options.logger.log('warn', 'cannot begin to lead a segment yet', {
+        this.#logFailure('warn', 'cannot begin to lead a segment yet', {
           segmentId,
           why: error.message,
         });

@@ -2,8 +2,9 @@
 import { sizeText } from '../../../../base/units.ts';
 import { ageText } from '../../../../base/text/ageText.ts';
 import { counted } from '../../../../base/text/counted.ts';
-import { HANGING_SYNC_MS } from '../../types.ts';
+import { DELETION_IS_USELESS, HANGING_SYNC_MS } from '../../types.ts';
 import type { NodeFacts } from '../facts.ts';
+import { commandThere } from '../finding.ts';
 import type { Check, Finding } from '../finding.ts';
 
 /** Below this, a slow disk is recovering, however fast the others are (slowDisks.ts). */
@@ -45,21 +46,23 @@ export const disksHanging: Check = ({ nodes }) =>
     command: 'walrus cluster status',
   }));
 
-export const partitionsFull: Check = ({ segments }) => {
+export const partitionsFull: Check = ({ segments, nodes }) => {
   const count = segments?.full ?? 0;
   if (count === 0) return [];
+  const crowded = nodes.find(isFilledByOthers);
   return [
     {
       severity: 'critical',
       what: `${counted(count, 'partition rejects', 'partitions reject')} records, because disks are full`,
       why: 'Too few replicas have free space for a quorum',
-      command: FREE_SPACE,
+      command: crowded === undefined ? FREE_SPACE : freeVolumeCommand(crowded),
     },
   ];
 };
 
 export const disksFull: Check = ({ nodes }) =>
-  nodes.flatMap(({ nodeId, status }) => {
+  nodes.flatMap((node) => {
+    const { nodeId, status } = node;
     const { disk } = status ?? {};
     if (disk === undefined || disk.space === 'Enough') return [];
     const left = `It has ${sizeText(disk.freeBytes)} free beyond the node's reserve`;
@@ -67,15 +70,26 @@ export const disksFull: Check = ({ nodes }) =>
     const filling =
       time === null ? left : `${left}, enough for ${ageText(time * 1000)} at the current rate`;
     const isExplained = disk.space === 'Full' && disk.fullReason !== '';
+    const shrink = isExplained ? SHRINK_TOPIC : FREE_SPACE;
     return [
       {
         severity: 'warning',
         what: `The disk of node ${nodeId} is ${disk.space === 'Full' ? 'full' : 'nearly full'}`,
         why: isExplained ? withoutHeadline(disk.fullReason) : filling,
-        command: isExplained ? SHRINK_TOPIC : FREE_SPACE,
+        command: isFilledByOthers(node) ? freeVolumeCommand(node) : shrink,
       },
     ];
   });
+
+function isFilledByOthers({ status }: NodeFacts): boolean {
+  return status?.disk?.fullReason.includes(DELETION_IS_USELESS) === true;
+}
+
+function freeVolumeCommand(node: NodeFacts): string {
+  const command = commandThere(node, 'df -h');
+  const advice = "remove other programs' files from the node's volume, or enlarge it";
+  return command.includes('#') ? `${command}; ${advice}` : `${command}   # ${advice}`;
+}
 
 /** A node's reason begins with what the finding has just said. */
 function withoutHeadline(fullReason: string): string {
