@@ -202,9 +202,10 @@ export const queueFailed: CommandBody = {
     const skip = integerOf(context, 'skip') ?? 0;
     const found = await admin.listFailed(argumentOf(context, 0), skip);
     const rows = found.records.map(({ topic, partition, offset, deliveryCount, ...each }) => [
-      ...[topic, partition, offset, deliveryCount].map(String),
-      new Date(each.failedAtMs).toISOString(),
-      quoted(each.reason),
+      ...[topic, partition, offset].map(String),
+      ...(each.failedAtMs === 0
+        ? ['-', '-', '-']
+        : [String(deliveryCount), new Date(each.failedAtMs).toISOString(), quoted(each.reason)]),
     ]);
     context.output.table(found, [
       ['TOPIC', 'PARTITION', 'OFFSET', 'DELIVERIES', 'FAILED', 'REASON'],

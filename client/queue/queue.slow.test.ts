@@ -108,28 +108,31 @@ test.each([
   client.abort();
 });
 
-test('without a dead-letter topic, the latest failed jobs are listed and redriven', async () => {
-  const { client, topic, open, status } = await setUp(...Array<string>(10_005).fill('a'));
+test('without a dead-letter topic, all failed jobs are listed and redriven', async () => {
+  const { client, topic, open, status } = await setUp(...Array<string>(10_025).fill('a'));
   const queue = await open({ concurrency: 1000, configs: { 'share.delivery.count.limit': 1 } });
   let isBroken = true;
   const done: number[] = [];
   void queue.run((job) => (isBroken ? Promise.reject(new Error('Down.')) : done.push(job.offset)));
   while ((await status())?.backlog !== 0) await world.pass(200);
-  expect(await status()).toMatchObject({ failed: 10_005, redrivable: 10_000 });
+  expect(await status()).toMatchObject({ failed: 10_025, redrivable: 10_025 });
   expect(blockedQueuesOf(world.metadata)).toMatchObject([{ topic, cause: 'Failures' }]);
   expect(await world.wait(client.admin.listFailed(topic, 9999))).toMatchObject({
-    total: 10_000,
-    records: [{ topic, offset: 5, deliveryCount: 1, reason: 'Down.' }],
+    total: 10_025,
+    records: [
+      { topic, offset: 25, deliveryCount: 1, reason: 'Down.' },
+      ...Array.from({ length: 25 }, (_, at) => ({ topic, offset: 24 - at, failedAtMs: 0 })),
+    ],
   });
   await world.wait(
     world.ask(APIS.DeleteRecords, { topic, partition: 0, beforeOffset: offset(15) }),
   );
   await world.pass(16_000);
   isBroken = false;
-  for (const redriven of [9990, 0])
+  for (const redriven of [10_010, 0])
     expect(await world.wait(redrive(client, topic))).toMatchObject({ redriven, skipped: 0 });
   while ((await status())?.backlog !== 0) await world.pass(200);
-  expect([done.length, await status()]).toMatchObject([9990, { failed: 10_005, redrivable: 0 }]);
+  expect([done.length, await status()]).toMatchObject([10_010, { failed: 10_025, redrivable: 0 }]);
   expect(blockedQueuesOf(world.metadata)).toEqual([]);
   client.abort();
 });

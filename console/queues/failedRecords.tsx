@@ -68,7 +68,11 @@ function Latest({ records, total }: HttpFailed): ReactNode {
           },
           { title: 'Offset', number: (each) => each.offset },
           { title: 'Deliveries', number: (each) => each.deliveryCount },
-          { title: 'Failed', number: (each) => each.failedAtMs, format: time },
+          {
+            title: 'Failed',
+            number: (each) => each.failedAtMs,
+            format: (atMs) => (atMs === 0 ? '' : time(atMs)),
+          },
           { title: 'Reason', value: (each) => each.reason },
         ]}
       />

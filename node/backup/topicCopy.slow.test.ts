@@ -66,6 +66,39 @@ test('small partitions share their downloads and their proposal', async () => {
   assert.ok(world.metadata.lastApplied - lastApplied < 15);
 });
 
+test('a queue comes back with the ranges of its older failed jobs', async () => {
+  const world = await new TieredCluster({ nodeCount: 1, tiering: LASTING }).start();
+  const topic = await world.topic({});
+  const name = { group: 'q', topic, partition: 0 };
+  const starts = [{ partition: 0, offset: 30_000 }];
+  const start = { topic: world.metadata.topics.get(topic)!, starts, resetsSince: null };
+  await world.propose({ type: 'StartShares', group: 'q', ...start, defaults: [] });
+  const kept = Array.from({ length: 10_150 }, (_, at) => ({
+    offset: 2 * at,
+    deliveryCount: 1,
+    failedAtMs: 1,
+    reason: '',
+  }));
+  const expectedAt = world.metadata.shares.get(name)!.changedAt;
+  const progress = {
+    ...name,
+    expectedAt,
+    writeId: 'w',
+    nextOffset: 30_000,
+    added: [],
+    removed: [],
+  };
+  const updates = [{ ...progress, failedCount: kept.length, kept, forgotten: [] }];
+  await world.propose({ type: 'UpdateSharesAndFailures', updates });
+  const before = world.metadata.shares.get(name)!;
+  assert.equal(before.failedRanges?.length, 150);
+  await world.backUp();
+  await world.deleteTopic(topic);
+  await restore(world, { topic, withGroups: true });
+  const after = world.metadata.shares.get(name)!;
+  assert.deepEqual(after, { ...before, changedAt: after.changedAt, writeId: '' });
+});
+
 test('a queue comes back with its finished, waiting and failed jobs, and its configs', async () => {
   const world = await new TieredCluster({ nodeCount: 1, tiering: LASTING }).start();
   const topic = await world.topic({});

@@ -1,6 +1,7 @@
 /** What a backup has of the groups and queues of one topic. */
 import { offset } from '../../base/units.ts';
-import { keptIn, startOffsetOf } from '../state/shares.ts';
+import type { OffsetRange } from '../state/offsetRanges.ts';
+import { FAILED_LABEL, failedRangesIn, keptIn, startOffsetOf } from '../state/shares.ts';
 import type { PendingRange, ShareProgress } from '../state/shares.ts';
 import type { QueueSlice, StagedPartition, TopicRestore } from '../state/tiering/fields.ts';
 import type { BackedUpTopic } from './topicSource.ts';
@@ -45,11 +46,12 @@ function sharesOf({ point, topic }: BackedUpTopic): ShareProgress[] {
 function slicesOf(share: ShareProgress): QueueSlice[] {
   const { group, partition, nextOffset, failures } = share;
   const forgottenCount = Math.max(0, (failures?.count ?? 0) - keptIn(share).length);
-  const length = Math.ceil(Math.max(1, share.pending.length, keptIn(share).length) / SLICE_LENGTH);
+  const ranges = [...share.pending.map(unlocked), ...failedRangesIn(share).map(asDead)];
+  const length = Math.ceil(Math.max(1, ranges.length, keptIn(share).length) / SLICE_LENGTH);
   return Array.from({ length }, (_, at) => {
     const from = at * SLICE_LENGTH;
     const to = (at + 1) * SLICE_LENGTH;
-    const pending = share.pending.slice(from, to).map(unlocked);
+    const pending = ranges.slice(from, to);
     const kept = keptIn(share).slice(from, to);
     const failedCount = kept.length + (at === 0 ? forgottenCount : 0);
     return { group, partition, nextOffset, configs: [], pending, failedCount, kept };
@@ -60,4 +62,8 @@ function slicesOf(share: ShareProgress): QueueSlice[] {
 function unlocked(range: PendingRange): PendingRange {
   const isLocked = range.state === 'Locked' || range.state === 'InSession';
   return isLocked ? { ...range, state: 'Waiting', label: '', retryAtMs: 0 } : range;
+}
+
+function asDead(range: OffsetRange): PendingRange {
+  return { ...range, state: 'Dead', deliveryCount: 0, label: FAILED_LABEL, retryAtMs: 0 };
 }

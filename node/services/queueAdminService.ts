@@ -22,18 +22,22 @@ import {
   groupConfigOf,
 } from '../coordinators/groups/groupSettings.ts';
 import { backlogOf, sharesWithAdded } from '../coordinators/shares/backlog.ts';
+import { listRanges } from '../coordinators/shares/failedRecords.ts';
 import { noShareGroup } from '../coordinators/shares/shareAdmin.ts';
 import { onCluster, onGroup, onTopic, onTopics } from '../security/guard.ts';
 import type { Principal } from '../security/principal.ts';
 import { hasGroup } from '../state/groupQueries.ts';
+import { sizeOf } from '../state/offsetRanges.ts';
 import { settingsOf } from '../state/queries.ts';
-import { type ShareProgress, keptIn } from '../state/shares.ts';
+import { type ShareProgress, countRedrivable, failedRangesIn, keptIn } from '../state/shares.ts';
 import { retryConflicts } from './admin/retryConflicts.ts';
 import { Service } from './service.ts';
 
 const DEAD_LETTER_TOPIC = 'errors.deadletterqueue.topic.name';
 /** Partitions whose failed records are redriven at once. */
 const RESOLVED_COUNT_MAX = 64;
+/** The highest count that a response can have. */
+const U32_MAX = 2 ** 32 - 1;
 
 export class QueueAdminService extends Service {
   /** Lists the share groups that the principal may see. */
@@ -84,7 +88,7 @@ export class QueueAdminService extends Service {
   }
 
   /**
-   * Lists the failed records that a queue keeps, the latest first.
+   * Lists the failed records that a queue keeps, the latest first, and those without reasons last.
    * @throws {WalrusError} GROUP_NOT_FOUND
    */
   async failed(
@@ -92,7 +96,8 @@ export class QueueAdminService extends Service {
     { group, skip }: { readonly group: string; readonly skip: number },
   ): Promise<FailedRecords> {
     this.guard.authorize(principal, 'ListFailed', [onGroup('Describe', group)]);
-    const all = (await this.#withFailed(principal, group))
+    const shares = await this.#withFailed(principal, group);
+    const all = shares
       .flatMap((share) =>
         keptIn(share)
           .map((record) => ({ share, record }))
@@ -102,7 +107,19 @@ export class QueueAdminService extends Service {
     const records = all
       .slice(skip, skip + FAILED_PAGE_COUNT)
       .map(({ share: { topic, partition }, record }) => ({ topic, partition, ...record }));
-    return { total: all.length, records };
+    let total = all.length;
+    for (const share of shares) {
+      const { topic, partition } = share;
+      const ranges = failedRangesIn(share);
+      const older = listRanges(
+        ranges,
+        Math.max(0, skip - total),
+        FAILED_PAGE_COUNT - records.length,
+      );
+      records.push(...older.map((record) => ({ topic, partition, ...record })));
+      total += sizeOf(ranges);
+    }
+    return { total: Math.min(total, U32_MAX), records };
   }
 
   /**
@@ -117,7 +134,8 @@ export class QueueAdminService extends Service {
     const total = { redriven: 0, discarded: 0, left: 0 };
     const resolve = async (share: ShareProgress): Promise<void> => {
       const result = await this.backend.queues.resolveFailed(share, action);
-      for (const name of ['redriven', 'discarded', 'left'] as const) total[name] += result[name];
+      for (const name of ['redriven', 'discarded', 'left'] as const)
+        total[name] = Math.min(total[name] + result[name], U32_MAX);
     };
     await audited(async () => {
       const shares = await this.#withFailed(principal, group);
@@ -136,7 +154,7 @@ export class QueueAdminService extends Service {
       .ofGroup(group)
       .filter(
         (share) =>
-          keptIn(share).length > 0 && this.guard.permits(principal, onTopic('Read', share.topic)),
+          countRedrivable(share) > 0 && this.guard.permits(principal, onTopic('Read', share.topic)),
       );
   }
 

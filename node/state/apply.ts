@@ -163,6 +163,7 @@ function dispatch(state: MutableMetadata, command: Command): ApplyResult {
     case 'StartShares':
     case 'UpdateShares':
     case 'UpdateSharesAndFailures':
+    case 'UpdateSharesAndRanges':
     case 'DeleteShares':
     case 'AlterGroupConfigs':
       return applyShareCommand(state, command);

@@ -65,6 +65,7 @@ const COMMAND_FEATURES: { readonly [T in CommandType]?: Feature } = {
   CreateMirror: 'mirrors',
   AlterMirrors: 'mirrors',
   UpdateSharesAndFailures: 'failedRecords',
+  UpdateSharesAndRanges: 'failedRanges',
   AcceptLoss: 'acceptedLoss',
   DeclarePolicies: 'nodePolicies',
   NoteTopicEnds: 'deletedTopicEnds',

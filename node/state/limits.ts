@@ -109,10 +109,16 @@ export function maxShareRangesAt(capacity: Capacity): number {
   return affordable(500_000, capacity, 4 * KIB);
 }
 
-/** Failed records without a dead letter, in one share partition and in all. */
+/** Failed records that keep their reasons, in one share partition and in all. */
 export const MAX_FAILED_PER_SHARE = 10_000;
 export function maxFailedRecordsAt(capacity: Capacity): number {
   return affordable(100_000, capacity, 16 * KIB);
+}
+
+/** Ranges of older failed records, in one share partition and in all. A range takes 60 bytes. */
+export const MAX_FAILED_RANGES_PER_SHARE = 50_000;
+export function maxFailedRangesAt(capacity: Capacity): number {
+  return affordable(1_000_000, capacity, KIB);
 }
 
 export function maxOffsetsBytesAt(capacity: Capacity): number {

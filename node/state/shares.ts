@@ -5,6 +5,7 @@
  */
 import { innerMap } from '../../base/innerMap.ts';
 import type { LogIndex } from '../../base/units.ts';
+import { type OffsetRange, sizeOf } from './offsetRanges.ts';
 
 /** Consecutive records that were handed out and are not settled. */
 export interface PendingRange {
@@ -43,6 +44,12 @@ export interface FailureChanges {
   readonly forgotten: readonly number[];
 }
 
+/** The same from feature level 10, which keeps older failed records as ranges. */
+export interface RangeChanges extends FailureChanges {
+  /** What is removed from those ranges. */
+  readonly forgottenRanges: readonly OffsetRange[];
+}
+
 export interface ShareProgress extends ShareName {
   /** The index of the command that set it last. */
   readonly changedAt: LogIndex;
@@ -55,6 +62,8 @@ export interface ShareProgress extends ShareName {
   /** How many records have ever failed, and those that can be redriven, the oldest first. */
   readonly failures?:
     { readonly count: number; readonly kept: readonly FailedRecord[] } | undefined;
+  /** The older failed records that can be redriven. Their reasons are not kept. */
+  readonly failedRanges?: readonly OffsetRange[] | undefined;
 }
 
 /** The difference from the progress that was set at `expectedAt`. */
@@ -97,6 +106,10 @@ export type ShareCommand =
       readonly updates: readonly (ShareUpdate & FailureChanges)[];
     }
   | {
+      readonly type: 'UpdateSharesAndRanges';
+      readonly updates: readonly (ShareUpdate & RangeChanges)[];
+    }
+  | {
       readonly type: 'DeleteShares';
       readonly group: string;
       readonly topic: string;
@@ -117,10 +130,23 @@ export function startOffsetOf({
   return pending[0]?.from ?? nextOffset;
 }
 
-/** The failed records that can be redriven. */
+/** The latest failed records, which have their reasons. */
 export function keptIn(progress: ShareProgress | null | undefined): readonly FailedRecord[] {
   return progress?.failures?.kept ?? [];
 }
+
+/** The failed records before those of `keptIn`. */
+export function failedRangesIn(progress: ShareProgress | null | undefined): readonly OffsetRange[] {
+  return progress?.failedRanges ?? [];
+}
+
+/** How many failed records can be redriven. */
+export function countRedrivable(progress: ShareProgress): number {
+  return keptIn(progress).length + sizeOf(failedRangesIn(progress));
+}
+
+/** Marks a dead range in the slices of a topic restore that belongs to `failedRanges`. */
+export const FAILED_LABEL = 'failed';
 
 /** Whether ranges are in order, not empty, and below `nextOffset`. */
 export function isWellFormed({ pending, nextOffset }: ShareProgress): boolean {
@@ -144,6 +170,11 @@ export class ShareTable {
   #count = 0;
   #rangeCount = 0;
   #keptCount = 0;
+  #failedRangeCount = 0;
+
+  get failedRangeCount(): number {
+    return this.#failedRangeCount;
+  }
 
   /** Of failed records. */
   get keptCount(): number {
@@ -198,6 +229,8 @@ export class ShareTable {
     this.#count += Number(progress !== null) - Number(records.has(key));
     this.#rangeCount += (progress?.pending.length ?? 0) - (records.get(key)?.pending.length ?? 0);
     this.#keptCount += keptIn(progress).length - keptIn(records.get(key)).length;
+    this.#failedRangeCount +=
+      failedRangesIn(progress).length - failedRangesIn(records.get(key)).length;
     if (progress === null) records.delete(key);
     else records.set(key, progress);
     if (records.size === 0) this.#byGroup.delete(group);

@@ -15,6 +15,7 @@ const EVICTION = {
   command: 'walrus group list',
 };
 
+const RESOLVE_FAILED = 'redrive or discard them (`walrus queue failed`)';
 const DELETE_SCHEMAS = 'delete versions that no record uses (`walrus schema delete --permanent`)';
 
 /** By the value of the metric's label. `command` shows what uses the limit. */
@@ -99,16 +100,16 @@ export const LIMITS = {
       'fix what makes jobs fail, or give the smallest node more memory if the limit is below its documented maximum',
     command: 'walrus queue list',
   },
-  partition_failed_records: {
-    unit: 'failed records that a queue keeps for one partition',
-    effect: 'the oldest can no longer be listed or redriven',
-    remedy: 'redrive or discard them (`walrus queue failed`), or set a dead-letter topic',
+  partition_failed_ranges: {
+    unit: 'ranges of failed records in one partition of a queue',
+    effect: 'it delivers only retries',
+    remedy: RESOLVE_FAILED,
     command: 'walrus queue list',
   },
-  failed_records: {
-    unit: 'failed records that all queues keep',
-    effect: 'a partition keeps a new one only in place of its oldest',
-    remedy: 'redrive or discard them (`walrus queue failed`), or set a dead-letter topic',
+  failed_ranges: {
+    unit: 'ranges of failed records in all queues',
+    effect: 'partitions that have such ranges deliver only retries',
+    remedy: RESOLVE_FAILED,
     command: 'walrus queue list',
   },
   transactional_ids: {

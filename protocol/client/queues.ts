@@ -192,7 +192,7 @@ export const FAILED_PAGE_COUNT = 1000;
 
 const FAILED_RECORDS = struct({
   total: u32,
-  /** The latest first. */
+  /** The latest first. Older ones have no reason, and 0 as their delivery count and time. */
   records: list(
     struct({
       topic: text,

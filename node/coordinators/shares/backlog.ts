@@ -8,7 +8,7 @@ import { nextReadable } from '../../state/queries.ts';
 import {
   type PendingRange,
   type ShareProgress,
-  keptIn,
+  countRedrivable,
   startOffsetOf,
 } from '../../state/shares.ts';
 import type { Metadata } from '../../state/types.ts';
@@ -39,7 +39,7 @@ export async function backlogOf(
       retrying: countOf(({ state }) => state === 'Waiting'),
       awaitingDeadLetter: countOf(({ state }) => state === 'Dead'),
       failed: share.failures?.count ?? 0,
-      redrivable: keptIn(share).length,
+      redrivable: countRedrivable(share),
     };
     const { endOffset: to, oldestMs } = unread[at] ?? {};
     if (to === undefined) return { ...known, backlog: null, oldestAgeMs: null };

@@ -9,7 +9,8 @@ import type { Fetcher } from '../../log/read/fetcher.ts';
 import type { Reservation } from '../../log/read/responseBudget.ts';
 import { groupRecordOf } from '../../state/groupQueries.ts';
 import { partitionRecord } from '../../state/queries.ts';
-import { type ShareName, type ShareProgress, keptIn, shareKey } from '../../state/shares.ts';
+import { type ShareName, type ShareProgress, shareKey } from '../../state/shares.ts';
+import { hasFailedBefore } from './failedRecords.ts';
 import type { DeadLetters } from './deadLetters.ts';
 import { type Demand, OpenDemand } from './demand.ts';
 import { shareLeaderOf } from './shareLeader.ts';
@@ -228,17 +229,17 @@ export class LocalShares {
   }
 
   /**
-   * Redrives or discards the failed records with chosen offsets.
+   * Redrives or discards the failed records before an offset.
    * @throws {WalrusError} NOT_LEADER, after which the outcome is unknown.
    */
   async resolveFailed(
     name: ShareName,
     action: FailedAction,
-    isChosen: (offset: number) => boolean,
+    endOffset = Infinity,
   ): Promise<FailedResolution> {
     const opened = this.#open(name);
     if (opened instanceof WalrusError) throw opened;
-    const result = opened.resolveFailed(action, isChosen);
+    const result = opened.resolveFailed(action, endOffset);
     if (!(await opened.store())) throw notShareLeader(name);
     return result;
   }
@@ -247,8 +248,15 @@ export class LocalShares {
   #discardDeleted(stored: ShareProgress): void {
     const metadata = this.#services.context.parts.metadata.state;
     const start = partitionRecord(metadata, stored.topic, stored.partition)?.logStartOffset ?? 0;
-    if (keptIn(stored).some(({ offset }) => offset < start))
-      void this.resolveFailed(stored, 'discard', (offset) => offset < start).catch(asWalrusError);
+    if (!hasFailedBefore(stored, start)) return;
+    const { logger, parts } = this.#services.context;
+    const { group, topic, partition } = stored;
+    const report = ({ discarded: count }: FailedResolution): void => {
+      parts.bounds.note('JobRetention');
+      const fields = { group, topic, partition, count };
+      logger.log('warn', 'failed records were deleted before their redrive', fields);
+    };
+    void this.resolveFailed(stored, 'discard', start).then(report, asWalrusError);
   }
 
   /** Releases the locks of a Kafka session. */
@@ -278,7 +286,7 @@ export class LocalShares {
     for (const stored of parts.metadata.state.shares.all()) {
       const isBusy = stored.pending.some(({ state }) => state !== 'Waiting');
       if (isBusy && shareLeaderOf(parts, stored) === parts.self.nodeId) this.#open(stored);
-      if (keptIn(stored).length > 0) this.#discardDeleted(stored);
+      this.#discardDeleted(stored);
     }
     for (const [key, partition] of this.#loaded) {
       if (partition.isCurrent && clock.monotonicMs() - partition.usedMs < SWEEP_MS) continue;

@@ -1,17 +1,26 @@
 /**
- * How many unsettled records a share partition may have. At the limit, it delivers only retries.
+ * How many unsettled and failed records a share partition may have. At either limit, it delivers
+ * only retries.
  */
 import { supports } from '../../../base/cluster/features.ts';
 import type { LimitUsage } from '../../../protocol/admin/limits.ts';
 import { PENDING_COUNT_MAX } from '../../../protocol/client/queues.ts';
-import { MAX_FAILED_PER_SHARE, maxShareRangesAt } from '../../state/limits.ts';
-import { type ShareProgress, keptIn } from '../../state/shares.ts';
+import { keptCountMaxOf } from '../../state/handlers/shareFailures.ts';
+import {
+  MAX_FAILED_RANGES_PER_SHARE,
+  maxFailedRangesAt,
+  maxShareRangesAt,
+} from '../../state/limits.ts';
+import { sizeOf } from '../../state/offsetRanges.ts';
+import { type ShareProgress, failedRangesIn, keptIn } from '../../state/shares.ts';
 import type { Metadata } from '../../state/types.ts';
 
 /** While half of the cluster's ranges are free. So one failing queue cannot starve the others. */
 const AMPLE_PENDING_COUNT_MAX = 100_000;
 /** While the metadata has as many ranges as it can afford. */
 const SCARCE_PENDING_COUNT_MAX = 10;
+/** Responses count failed records in 32 bits. */
+const FAILED_COUNT_MAX = 1_000_000_000;
 
 /** The limit at the moment. */
 export function pendingCountMaxOf(metadata: Metadata): number {
@@ -29,9 +38,35 @@ export function pendingUsageOf(metadata: Metadata): LimitUsage {
   );
 }
 
-/** The share partition that keeps the most failed records. */
-export function keptUsageOf(metadata: Metadata): LimitUsage {
-  return largestShare(metadata, MAX_FAILED_PER_SHARE, (share) => keptIn(share).length);
+/** The share partition that has the most ranges of failed records. */
+export function failedUsageOf(metadata: Metadata): LimitUsage {
+  return largestShare(
+    metadata,
+    MAX_FAILED_RANGES_PER_SHARE,
+    (share) => failedRangesIn(share).length,
+  );
+}
+
+/**
+ * Whether a share partition must deliver no new records, because it could not keep their failures.
+ * Those that are pending may still add ranges. The cluster's limit spares partitions without any.
+ */
+export function isFullOfFailures(metadata: Metadata, share: ShareProgress): boolean {
+  if (keepableCountOf(metadata, share) === 0)
+    return share.pending.some(({ state }) => state === 'Dead');
+  const ranges = failedRangesIn(share);
+  if (ranges.length === 0) return false;
+  return (
+    ranges.length >= MAX_FAILED_RANGES_PER_SHARE ||
+    metadata.shares.failedRangeCount >= maxFailedRangesAt(metadata) ||
+    sizeOf(ranges) >= FAILED_COUNT_MAX
+  );
+}
+
+/** How many more failed records can be kept. Below feature level 10, the others stay pending. */
+export function keepableCountOf(metadata: Metadata, share: ShareProgress): number {
+  if (supports(metadata, 'failedRanges') || !supports(metadata, 'failedRecords')) return Infinity;
+  return Math.max(0, keptCountMaxOf(metadata, share) - keptIn(share).length);
 }
 
 function largestShare(

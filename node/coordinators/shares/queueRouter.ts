@@ -85,9 +85,7 @@ export class QueueRouter {
     rpc.handle(AWAIT_SHARES, (request) =>
       local.whenAvailable(namesOf(request), WATCH_MS).then(() => null),
     );
-    rpc.handle(RESOLVE_SHARE, (request) =>
-      local.resolveFailed(request, request.action, () => true),
-    );
+    rpc.handle(RESOLVE_SHARE, (request) => local.resolveFailed(request, request.action));
     rpc.handle(APIS.Acknowledge, async (request) => ({
       lost: await local.acknowledge(request, request.acks, false),
       lockDurationMs: shareSettingsOf(router.metadata, request.group).lockMs,

@@ -19,7 +19,7 @@ import { asWalrusError } from '../../log/append/appender.ts';
 import type { LogProgress } from '../../log/read/progress.ts';
 import type { ServerContext } from '../../server/serverContext.ts';
 import { partitionRecord } from '../../state/queries.ts';
-import { type ShareName, type ShareProgress, keptIn, startOffsetOf } from '../../state/shares.ts';
+import { type ShareName, type ShareProgress, startOffsetOf } from '../../state/shares.ts';
 import type { Metadata } from '../../state/types.ts';
 import {
   type DeadLetterUser,
@@ -30,6 +30,7 @@ import { batchesOf } from './chunk.ts';
 import { type DeadLetters, type DeadRecord, deadRecordsOf } from './deadLetters.ts';
 import { DeliveryDelay } from './deliveryDelay.ts';
 import { OpenDemand } from './demand.ts';
+import { resolveFailed } from './failedRecords.ts';
 import { FailureNotes, NO_FAILURES } from './failureNotes.ts';
 import { HandoverPause } from './handoverPause.ts';
 import {
@@ -42,7 +43,7 @@ import {
   undelivered,
   ABANDONED,
 } from './outcomes.ts';
-import { pendingCountMaxOf } from './pendingLimit.ts';
+import { isFullOfFailures, keepableCountOf, pendingCountMaxOf } from './pendingLimit.ts';
 import { Selection } from './selection.ts';
 import { stepTowards } from './shareChanges.ts';
 import { shareLeaderOf } from './shareLeader.ts';
@@ -53,6 +54,8 @@ import { type HeldRange, ShareWindow, isLocked } from './shareWindow.ts';
 /** How often running Kafka jobs are checked for a pending move. No lock is shorter. */
 const HANDOVER_CHECK_MS = 1000;
 const DEAD_LETTER_RETRY_MS = 1000;
+/** The ranges of failed records that one command forgets. */
+const FORGOTTEN_RANGES_MAX = 8000;
 const WARNING_INTERVAL_MS = 60_000;
 /** Longer waits take several timers, since the longest delays overflow one. */
 const TIMER_MS_MAX = 3_600_000;
@@ -194,8 +197,9 @@ export class SharePartition {
   #select(demand: OpenDemand, rules: ShareRules): Selection {
     this.#followRetention(rules);
     const delay = new DeliveryDelay(this.#metadata, this.name);
+    const newCountMax = isFullOfFailures(this.#metadata, this.#stored) ? 0 : this.#newCountMax;
     const selection = new Selection(
-      { window: this.#window, log: this.log, rules, newCountMax: this.#newCountMax, delay },
+      { window: this.#window, log: this.log, rules, newCountMax, delay },
       demand,
     );
     if (selection.hasChangedWindow) void this.store();
@@ -239,7 +243,8 @@ export class SharePartition {
     const lost: number[] = [];
     for (const [at, ack] of acks.entries()) {
       if (ack.outcome === 'requeue') {
-        if (!this.#requeue(ack)) lost.push(at);
+        if (ack.count === 1 && this.#requeue(ack.from)) this.#failures.forget(ack.from);
+        else lost.push(at);
       } else if (isValid(ack))
         window.edit(ack.from, ack.from + ack.count, (range) => afterOutcome(range, ack, rules));
       else lost.push(at);
@@ -249,32 +254,29 @@ export class SharePartition {
   }
 
   /** @returns whether the record will be delivered. One that is dead must settle first. */
-  #requeue({ from, count }: Pick<ShareAck, 'from' | 'count'>): boolean {
-    if (count !== 1) return false;
+  #requeue(from: number): boolean {
     if (from >= this.#window.nextOffset) return true;
     const [pending] = this.#window.overlapping(from, from + 1);
     if (pending !== undefined) return pending.state !== 'Dead';
     if (this.#newCountMax <= 0) return false;
-    this.#window.put(undelivered(from));
-    this.#failures.forget(from);
+    const [last] = this.#window.overlapping(from - 1, from);
+    const isJoined = last?.state === 'Waiting' && last.deliveryCount === 0 && last.label === '';
+    this.#window.put(isJoined ? { ...last, count: last.count + 1 } : undelivered(from));
     return true;
   }
 
   /**
    * Redrives or discards failed records. The result may be sent only after `store`.
-   * @param isChosen - By offset.
+   * @param endOffset - Later ones stay.
    */
-  resolveFailed(action: FailedAction, isChosen: (offset: number) => boolean): FailedResolution {
-    const start = this.#followRetention(this.#rules());
-    const result = { redriven: 0, discarded: 0, left: 0 };
-    for (const { offset } of keptIn(this.#stored).filter((each) => isChosen(each.offset))) {
-      const isWanted = action === 'redrive' && offset >= start;
-      if (isWanted && !this.#requeue({ from: offset, count: 1 })) result.left += 1;
-      else {
-        this.#failures.forget(offset);
-        result[isWanted ? 'redriven' : 'discarded'] += 1;
-      }
-    }
+  resolveFailed(action: FailedAction, endOffset: number): FailedResolution {
+    const result = resolveFailed(this.#stored, {
+      action,
+      endOffset,
+      logStartOffset: this.#followRetention(this.#rules()),
+      notes: this.#failures,
+      requeue: (offset) => this.#requeue(offset),
+    });
     this.#wake();
     return result;
   }
@@ -308,7 +310,8 @@ export class SharePartition {
     await new Promise<void>((resolve) => context.clock.defer(resolve));
     this.#isWritePlanned = false;
     const target = this.#window.snapshot();
-    const { forgotten, ...failed } = this.#failures.take(this.#stored);
+    const { forgotten, forgottenRanges, ...failed } = this.#failures.take(this.#stored);
+    const rangesLeft = [...forgottenRanges];
     // A record is kept before it settles, and pending again before it is forgotten.
     for (let notes = failed; !this.#isClosed; notes = NO_FAILURES) {
       const writeId = (this.#writeId = store.newWriteId());
@@ -319,12 +322,13 @@ export class SharePartition {
         ...changes,
         ...notes,
         forgotten: isLast ? forgotten : [],
+        forgottenRanges: isLast ? rangesLeft.splice(0, FORGOTTEN_RANGES_MAX) : [],
         expectedAt,
         writeId,
       });
       if (stored === null) break;
       this.#stored = stored;
-      if (isLast) return true;
+      if (isLast && rangesLeft.length === 0) return true;
     }
     this.close();
     return false;
@@ -400,6 +404,7 @@ export class SharePartition {
       let isKept = target === '';
       if (isKept) this.#warn('records of a queue without a dead-letter topic have failed', {});
       else if (await this.store()) isKept = !(await this.#appendLetters(rules.settings, dead));
+      if (isKept) dead.splice(this.#keepableCount());
       for (const each of dead) this.#window.edit(each.offset, each.offset + 1, () => null);
       if (supports(this.#metadata, 'failedRecords'))
         this.#failures.add(dead, Math.floor(rules.wallMs), isKept);
@@ -412,6 +417,13 @@ export class SharePartition {
     this.#isDeadLettering = false;
     if (this.isCurrent) this.#wake();
     else this.close();
+  }
+
+  /** @throws {WalrusError} LIMIT_REACHED if no record can be kept, so that all wait. */
+  #keepableCount(): number {
+    const count = keepableCountOf(this.#metadata, this.#stored);
+    if (count > 0) return count;
+    throw new WalrusError('LIMIT_REACHED', 'The queue can keep no more failed records');
   }
 
   /** @returns false if their user may no longer write them, so the jobs stay listed as failed. */

@@ -6,7 +6,7 @@ import { isWalrusError } from '../../../base/errors.ts';
 import { ProposalBatcher } from '../../metadata/proposalBatcher.ts';
 import type { ServerContext } from '../../server/serverContext.ts';
 import { lockPrefixOf } from '../../state/lockHosts.ts';
-import type { FailureChanges, ShareProgress, ShareUpdate } from '../../state/shares.ts';
+import type { RangeChanges, ShareProgress, ShareUpdate } from '../../state/shares.ts';
 import { isLocked } from './shareWindow.ts';
 
 const IN_FLIGHT_COUNT_MAX = 2;
@@ -22,7 +22,7 @@ const RANGE_BYTES = 27;
  */
 const HAS_LOCK_ENDS = '+';
 
-type Update = ShareUpdate & FailureChanges;
+type Update = ShareUpdate & RangeChanges;
 
 export class ShareStore {
   readonly #context: ServerContext;
@@ -70,10 +70,9 @@ export class ShareStore {
   }
 
   async #propose(updates: readonly Update[]): Promise<null[]> {
-    const hasFailures = updates.some((each) => each.failedCount + each.forgotten.length > 0);
     try {
       await this.#context.parts.metadata.propose({
-        type: hasFailures ? 'UpdateSharesAndFailures' : 'UpdateShares',
+        type: commandFor(updates),
         updates,
       });
     } catch (error) {
@@ -92,9 +91,20 @@ export function withLockEnds(
   return pending.map((range) => (isLocked(range) ? { ...range, retryAtMs } : range));
 }
 
-function sizeBoundOf({ group, topic, removed, added, kept, forgotten }: Update): number {
+/** The oldest command that can carry the updates. Only feature level 10 has ranges to forget. */
+function commandFor(
+  updates: readonly Update[],
+): 'UpdateShares' | 'UpdateSharesAndFailures' | 'UpdateSharesAndRanges' {
+  if (updates.some((each) => each.forgottenRanges.length > 0)) return 'UpdateSharesAndRanges';
+  const hasFailures = updates.some((each) => each.failedCount + each.forgotten.length > 0);
+  return hasFailures ? 'UpdateSharesAndFailures' : 'UpdateShares';
+}
+
+function sizeBoundOf(update: Update): number {
+  const { group, topic, removed, added, kept, forgotten, forgottenRanges } = update;
   let sizeBytes =
     UPDATE_BYTES + 3 * group.length + topic.length + 8 * (removed.length + forgotten.length);
+  sizeBytes += 16 * forgottenRanges.length;
   for (const { reason } of kept) sizeBytes += RANGE_BYTES + 3 * reason.length;
   for (const { label } of added) sizeBytes += RANGE_BYTES + label.length;
   return sizeBytes;

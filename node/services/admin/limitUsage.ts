@@ -1,7 +1,7 @@
 /** Measures the metadata against its limits, without visiting each segment or offset. Pure. */
 import { supports } from '../../../base/cluster/features.ts';
 import type { LimitName, LimitUsage } from '../../../protocol/admin/limits.ts';
-import { keptUsageOf, pendingUsageOf } from '../../coordinators/shares/pendingLimit.ts';
+import { failedUsageOf, pendingUsageOf } from '../../coordinators/shares/pendingLimit.ts';
 import {
   MAX_DISKS,
   MAX_MEMBERS_BYTES,
@@ -19,7 +19,7 @@ import {
   maxSchemaBytesAt,
   maxUserSchemaBytesAt,
   maxGroupsAt,
-  maxFailedRecordsAt,
+  maxFailedRangesAt,
   maxTransactionalIdsAt,
 } from '../../state/limits.ts';
 import type { IndexedMetadata } from '../../state/mutableMetadata.ts';
@@ -49,8 +49,8 @@ export function limitUsageOf(metadata: IndexedMetadata): Record<LimitName, Limit
     },
     unfinished_records: pendingUsageOf(metadata),
     unfinished_ranges: { used: metadata.shares.rangeCount, max: maxShareRangesAt(metadata) },
-    partition_failed_records: keptUsageOf(metadata),
-    failed_records: { used: metadata.shares.keptCount, max: maxFailedRecordsAt(metadata) },
+    partition_failed_ranges: failedUsageOf(metadata),
+    failed_ranges: { used: metadata.shares.failedRangeCount, max: maxFailedRangesAt(metadata) },
     transactional_ids: {
       used: metadata.transactions.unfinished.size,
       max: maxTransactionalIdsAt(metadata),

@@ -103,6 +103,7 @@ describe('encodeCommand() and decodeCommand()', () => {
       StartShares: 75,
       UpdateShares: 76,
       UpdateSharesAndFailures: 110,
+      UpdateSharesAndRanges: 185,
       DeleteShares: 77,
       AlterGroupConfigs: 78,
       EnableTiering: 62,

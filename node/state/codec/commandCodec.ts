@@ -82,6 +82,7 @@ export const COMMAND_NUMBERS = {
   StartShares: 75,
   UpdateShares: 76,
   UpdateSharesAndFailures: 110,
+  UpdateSharesAndRanges: 185,
   DeleteShares: 77,
   AlterGroupConfigs: 78,
   EnableTiering: 62,

@@ -1,5 +1,6 @@
 /** Share groups and group configs in commands and snapshots. */
 import {
+  added,
   choice,
   list,
   nullable,
@@ -12,7 +13,7 @@ import {
   u64,
 } from '../../../base/binary/fields.ts';
 import { LOG_INDEX } from './fields.ts';
-import { LEVEL_5_VERSION } from './snapshotVersions.ts';
+import { LEVEL_10_VERSION, LEVEL_5_VERSION } from './snapshotVersions.ts';
 
 const NAME = { group: text, topic: text, partition: u32 } as const;
 const CONFIGS = list(struct({ name: text, value: text }));
@@ -36,6 +37,8 @@ const UPDATE = {
 } as const;
 const KEPT = list(struct({ offset: u64, deliveryCount: u16, failedAtMs: u64, reason: text }));
 const FAILURES = omissible(struct({ count: u64, kept: KEPT }));
+const FAILURE_CHANGES = { failedCount: u32, kept: KEPT, forgotten: list(u64) } as const;
+const OFFSET_RANGES = list(struct({ from: u64, count: u64 }));
 
 export const SHARE_COMMAND_FIELDS = {
   StartShares: struct({
@@ -47,7 +50,10 @@ export const SHARE_COMMAND_FIELDS = {
   }),
   UpdateShares: struct({ updates: list(struct(UPDATE)) }),
   UpdateSharesAndFailures: struct({
-    updates: list(struct({ ...UPDATE, failedCount: u32, kept: KEPT, forgotten: list(u64) })),
+    updates: list(struct({ ...UPDATE, ...FAILURE_CHANGES })),
+  }),
+  UpdateSharesAndRanges: struct({
+    updates: list(struct({ ...UPDATE, ...FAILURE_CHANGES, forgottenRanges: OFFSET_RANGES })),
   }),
   DeleteShares: struct({ group: text, topic: text, unchangedSince: LOG_INDEX }),
   AlterGroupConfigs: struct({
@@ -64,6 +70,7 @@ export const SHARE_PROGRESS = struct({
   nextOffset: u64,
   pending: RANGES,
   failures: { ...FAILURES, ...since(LEVEL_5_VERSION, FAILURES, undefined) },
+  failedRanges: added(LEVEL_10_VERSION, OFFSET_RANGES),
 });
 
 /** A part of a share partition's progress, on its way back from a backup. */

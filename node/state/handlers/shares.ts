@@ -4,7 +4,7 @@ import type { ApplyResult } from '../applyResult.ts';
 import { findAdvertisedLeader, getStatus } from '../availability.ts';
 import type { CommandOf } from '../commands.ts';
 import { groupRecordOf, hasGroup } from '../groupQueries.ts';
-import { MAX_FAILED_PER_SHARE, maxFailedRecordsAt, maxGroupsAt } from '../limits.ts';
+import { maxGroupsAt } from '../limits.ts';
 import type { MutableMetadata } from '../mutableMetadata.ts';
 import { unsealedSegment } from '../queries.ts';
 import { done, refuse } from '../result.ts';
@@ -15,13 +15,13 @@ import {
   type ShareUpdate,
   type FailureChanges,
   isWellFormed,
-  keptIn,
 } from '../shares.ts';
 import { isGroupName } from './names.ts';
+import { withFailures } from './shareFailures.ts';
 
 /** Applies one of them. */
 export function applyShareCommand(state: MutableMetadata, command: ShareCommand): ApplyResult {
-  if (command.type === 'UpdateShares' || command.type === 'UpdateSharesAndFailures') {
+  if ('updates' in command) {
     for (const update of command.updates) updateShare(state, update);
     return done();
   }
@@ -141,26 +141,6 @@ function updateShare(
   if (isWellFormed(next))
     putShare(state, next, 'kept' in update ? withFailures(state, next, update) : next);
   noteUse(state, update.group);
-}
-
-/** At a limit, the oldest failed records of this share partition make way. */
-function withFailures(
-  state: MutableMetadata,
-  progress: ShareProgress,
-  { failedCount, kept: added, forgotten }: FailureChanges,
-): ShareProgress {
-  if (failedCount + forgotten.length === 0) return progress;
-  const before = keptIn(progress);
-  const renewed = new Set(added.map(({ offset }) => offset));
-  const gone = new Set(forgotten);
-  const all = before
-    .filter(({ offset }) => !renewed.has(offset))
-    .concat(added)
-    .filter(({ offset }) => !gone.has(offset));
-  const freeCount = Math.max(0, maxFailedRecordsAt(state) - state.shares.keptCount);
-  const countMax = Math.min(MAX_FAILED_PER_SHARE, before.length + freeCount);
-  const count = (progress.failures?.count ?? 0) + failedCount;
-  return { ...progress, failures: { count, kept: all.slice(Math.max(0, all.length - countMax)) } };
 }
 
 function alterGroupConfigs(

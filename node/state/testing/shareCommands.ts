@@ -66,6 +66,22 @@ export const SHARE_MAKERS: Record<ShareCommand['type'], [number, Maker]> = {
       })),
     }),
   ],
+  UpdateSharesAndRanges: [
+    1,
+    ({ random, state }) => ({
+      type: 'UpdateSharesAndRanges',
+      updates: state.shares.all().map((each) => ({
+        ...each,
+        expectedAt: each.changedAt,
+        removed: [],
+        added: [],
+        failedCount: 0,
+        kept: [],
+        forgotten: [],
+        forgottenRanges: [{ from: between(random, 0, 2), count: 1 }],
+      })),
+    }),
+  ],
   DeleteShares: [
     1,
     ({ random, state }) => ({
@@ -128,6 +144,18 @@ export const SHARE_ARBITRARIES = {
     type: fc.constant('UpdateSharesAndFailures'),
     updates: few(
       fc.record({ ...update, failedCount: small, kept: few(failed), forgotten: few(large) }),
+    ),
+  }),
+  UpdateSharesAndRanges: fc.record({
+    type: fc.constant('UpdateSharesAndRanges'),
+    updates: few(
+      fc.record({
+        ...update,
+        failedCount: small,
+        kept: few(failed),
+        forgotten: few(large),
+        forgottenRanges: few(fc.record({ from: large, count: large })),
+      }),
     ),
   }),
   DeleteShares: fc.record({

@@ -4,6 +4,11 @@ import type { Facts } from '../facts.ts';
 import type { Finding } from '../finding.ts';
 
 const CAUSES = {
+  FailureLimit: {
+    severity: 'warning',
+    what: 'delivers no new jobs of',
+    why: 'It can keep no more failed records, and forgets none: fix what makes jobs fail and run `walrus queue redrive`, or give them up with `walrus queue discard`',
+  },
   DeadLetters: {
     severity: 'warning',
     what: 'cannot write the dead letters of',

@@ -1,0 +1,73 @@
+/** Redrives, discards and lists the failed records that a share partition keeps. Pure. */
+import { assert } from '../../../base/assert.ts';
+import type { FailedAction, FailedResolution } from '../../../protocol/client/queues.ts';
+import { type OffsetRange, below, sizeOf, subtract } from '../../state/offsetRanges.ts';
+import {
+  type FailedRecord,
+  type ShareProgress,
+  failedRangesIn,
+  keptIn,
+} from '../../state/shares.ts';
+import type { FailureNotes } from './failureNotes.ts';
+
+const NO_REASON = { deliveryCount: 0, failedAtMs: 0, reason: 'The reason is no longer kept.' };
+
+export interface Resolution {
+  readonly action: FailedAction;
+  /** Only records before this offset are resolved. */
+  readonly endOffset: number;
+  readonly logStartOffset: number;
+  readonly notes: FailureNotes;
+  /** Makes a record pending. @returns false if that is not possible yet. */
+  readonly requeue: (offset: number) => boolean;
+}
+
+/** Forgets a record only if it is pending again, deleted, or to be discarded. */
+export function resolveFailed(stored: ShareProgress, resolution: Resolution): FailedResolution {
+  const { action, endOffset, logStartOffset, notes, requeue } = resolution;
+  const wantedFrom = action === 'redrive' ? logStartOffset : endOffset;
+  const ranges = below(failedRangesIn(stored), endOffset);
+  const unwanted = below(ranges, wantedFrom);
+  for (const range of unwanted) notes.forgetRange(range);
+  const result = { redriven: 0, discarded: sizeOf(unwanted), left: 0 };
+  for (const { from, count } of subtract(ranges, unwanted)) {
+    let takenCount = 0;
+    while (takenCount < count && requeue(from + takenCount)) takenCount += 1;
+    if (takenCount > 0) notes.forgetRange({ from, count: takenCount });
+    result.redriven += takenCount;
+    result.left += count - takenCount;
+  }
+  for (const { offset } of keptIn(stored).filter((each) => each.offset < endOffset)) {
+    const isWanted = offset >= wantedFrom;
+    if (isWanted && !requeue(offset)) result.left += 1;
+    else {
+      notes.forget(offset);
+      result[isWanted ? 'redriven' : 'discarded'] += 1;
+    }
+  }
+  return result;
+}
+
+/** Whether any failed record is before an offset. */
+export function hasFailedBefore(stored: ShareProgress, end: number): boolean {
+  const [first] = failedRangesIn(stored);
+  return (first?.from ?? end) < end || keptIn(stored).some(({ offset }) => offset < end);
+}
+
+/** Returns a page of the records in ranges, the highest offset first. */
+export function listRanges(
+  ranges: readonly OffsetRange[],
+  skipCount: number,
+  countMax: number,
+): FailedRecord[] {
+  assert(skipCount >= 0, 'A page begins within the ranges, or after them');
+  const records: FailedRecord[] = [];
+  let skipped = 0;
+  for (const { from, count } of ranges.toReversed()) {
+    const passed = Math.min(count, skipCount - skipped);
+    skipped += passed;
+    for (let at = count - passed - 1; at >= 0 && records.length < countMax; at -= 1)
+      records.push({ offset: from + at, ...NO_REASON });
+  }
+  return records;
+}
