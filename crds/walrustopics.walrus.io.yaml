@@ -166,6 +166,10 @@ spec:
                             1048576.0, 'Mi': 1048576.0, 'KiB': 1024.0, 'Ki': 1024.0, 'B':
                             1.0}[self.find('[A-Za-z]*$')]].all(v, v >= 1.0 && v <= 67108864.0)"
                           message: must be a size in 1B..64MiB (units KiB, MiB, GiB)
+                    backup.enable:
+                      description: Uploads records to the object store, which the cluster must have. With one, the default is true. Kafka has
+                        no such config. It must be true or false.
+                      x-kubernetes-preserve-unknown-fields: true
                     cleanup.policy:
                       maxLength: 4096
                       type: string
@@ -274,15 +278,16 @@ spec:
                         bits).
                       x-kubernetes-preserve-unknown-fields: true
                     remote.log.copy.disable:
-                      description: Pauses uploads and evictions. What is in the object store stays readable. It must be true or false.
+                      description: Pauses uploads, and so the backup, and evictions. What is in the object store stays readable. It must be
+                        true or false.
                       x-kubernetes-preserve-unknown-fields: true
                     remote.log.delete.on.disable:
-                      description: With `remote.storage.enable=false`, deletes what the object store has, including the records that are no
-                        longer on the disks. It must be true or false.
+                      description: With `remote.storage.enable=false` and `backup.enable=false`, deletes what the object store has, including
+                        the records that are no longer on the disks. It must be true or false.
                       x-kubernetes-preserve-unknown-fields: true
                     remote.storage.enable:
-                      description: Uploads sealed segments to the object store, which the cluster must have. With one, the default is true. It
-                        must be true or false.
+                      description: Lets uploaded segments leave the disks. With an object store, the default is true. The backup does not
+                        depend on it. It must be true or false.
                       x-kubernetes-preserve-unknown-fields: true
                     segment.entries:
                       description: Closes a segment at this number of records. Kafka has no such config. It must be an integer from 1 to
@@ -355,6 +360,10 @@ spec:
                       maxLength: 32
                       type: string
                       description: "Rejects larger records: key, value and headers together."
+                    backup.enable:
+                      maxLength: 4096
+                      type: string
+                      description: Present if the topic or the cluster sets it.
                     cleanup.policy:
                       maxLength: 4096
                       type: string

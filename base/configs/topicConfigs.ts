@@ -23,6 +23,12 @@ const NO_LIMIT = String(LONG_MAX);
 
 /** The configs that change what Walrus does. */
 export const HONOURED_CONFIGS = {
+  'backup.enable': {
+    type: BOOLEAN,
+    default: 'false',
+    help: 'Uploads records to the object store, which the cluster must have. With one, the default is true. Kafka has no such config.',
+    isExtension: true,
+  },
   'cleanup.policy': {
     type: listOf(/^(?:delete|compact)$/, 'delete and compact'),
     default: 'delete',
@@ -110,17 +116,17 @@ export const HONOURED_CONFIGS = {
   'remote.log.copy.disable': {
     type: BOOLEAN,
     default: 'false',
-    help: 'Pauses uploads and evictions. What is in the object store stays readable.',
+    help: 'Pauses uploads, and so the backup, and evictions. What is in the object store stays readable.',
   },
   'remote.log.delete.on.disable': {
     type: BOOLEAN,
     default: 'false',
-    help: 'With `remote.storage.enable=false`, deletes what the object store has, including the records that are no longer on the disks.',
+    help: 'With `remote.storage.enable=false` and `backup.enable=false`, deletes what the object store has, including the records that are no longer on the disks.',
   },
   'remote.storage.enable': {
     type: BOOLEAN,
     default: 'false',
-    help: 'Uploads sealed segments to the object store, which the cluster must have. With one, the default is true.',
+    help: 'Lets uploaded segments leave the disks. With an object store, the default is true. The backup does not depend on it.',
   },
   'retention.bytes': {
     type: long(),

@@ -19,6 +19,7 @@ test('mirroredSettings() copies effective configs, but not those of the cluster'
     'min.insync.replicas': '2',
     'local.retention.ms': '5',
     'remote.storage.enable': 'true',
+    'backup.enable': 'false',
     'segment.bytes': '1073741824',
     'flush.ms': '1',
     'confluent.tier.enable': 'true',

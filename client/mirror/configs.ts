@@ -68,6 +68,7 @@ function withCurrentNames(configs: ReadonlyMap<string, string>): ReadonlyMap<str
 
 function whySkipped(name: string, value: string): string | null {
   if (/^(?:remote|local)\./.test(name)) return 'the destination has its own tiered storage';
+  if (name === 'backup.enable') return 'the destination has its own backup';
   if (/\.replicas$|^unclean\./.test(name)) return 'the destination has its own replication';
   if (!isConfigName(name)) return 'Walrus has no such config';
   if (!Object.hasOwn(HONOURED_CONFIGS, name)) return 'it has no effect in Walrus';

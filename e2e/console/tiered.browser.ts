@@ -38,7 +38,7 @@ test('a deleted topic is restored', async () => {
 });
 
 test('topics that opt out of the store are counted', async () => {
-  const configs = { 'remote.storage.enable': 'false' };
+  const configs = { 'backup.enable': 'false' };
   await site.api('POST /topics', { name: 'scratch', configs });
   await site.open('/');
   const store = site.page.getByRole('region', { name: 'Object store' });

@@ -1,6 +1,6 @@
 /** What the tails in the store have of the segments that are not uploaded. Pure. */
 import { assert } from '../../base/assert.ts';
-import { isTiered } from '../../base/configs/tieringConfigs.ts';
+import { isBackedUp } from '../../base/configs/tieringConfigs.ts';
 import type { SegmentId } from '../../base/units.ts';
 import type { SegmentRange, TailObject, UploadedTails } from '../../protocol/peer/cuts.ts';
 import { isListed } from '../state/mutableMetadata.ts';
@@ -83,5 +83,5 @@ export function isPending(metadata: Metadata, segmentId: SegmentId): boolean {
   if (segment === undefined || !isListed(segment)) return false;
   const record = partitionRecord(metadata, segment.topic, segment.partition);
   const floor = Math.max(uploadedTo(record), record?.logStartOffset ?? 0);
-  return (segment.endOffset ?? Infinity) > floor && isTiered(settingsOf(metadata, segment.topic));
+  return (segment.endOffset ?? Infinity) > floor && isBackedUp(settingsOf(metadata, segment.topic));
 }

@@ -6,7 +6,7 @@
 import { supports } from '../../base/cluster/features.ts';
 import { WalrusError } from '../../base/errors.ts';
 import { inTurns, visitEach } from '../../base/scheduling/sliced.ts';
-import { isTiered } from '../../base/configs/tieringConfigs.ts';
+import { isBackedUp } from '../../base/configs/tieringConfigs.ts';
 import type { BackupProgress, StoreFailure } from '../../protocol/admin/tiering.ts';
 import { ROLL_SEGMENT } from '../../protocol/peer/replicas.ts';
 import { checkLeads } from '../controller/checkLeads.ts';
@@ -111,7 +111,7 @@ async function backlogBefore(
   const visit = ({ at, record, settings }: VisitedPartition): void => {
     damagedCount += remoteOf(record).damage.length;
     inherited.push(...extentsToInherit(metadata, record));
-    if (isTiered(settings)) segments.push(...segmentsBefore(metadata, record, cut));
+    if (isBackedUp(settings)) segments.push(...segmentsBefore(metadata, record, cut));
     else excluded.add(at.topic);
   };
   await inTurns(clock, visitEach(allPartitions(metadata), visit));

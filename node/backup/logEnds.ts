@@ -3,7 +3,7 @@
  * cut, so no log has a marker of a later decision, and each has every record that was acknowledged
  * at a quorum, or read, before.
  */
-import { isTiered } from '../../base/configs/tieringConfigs.ts';
+import { isBackedUp } from '../../base/configs/tieringConfigs.ts';
 import type { Offset, SegmentId } from '../../base/units.ts';
 import type { LogEnds, OwedMarker, SegmentRange } from '../../protocol/peer/cuts.ts';
 import type { IndexedMetadata } from '../state/mutableMetadata.ts';
@@ -30,7 +30,7 @@ export function logEndsOf(metadata: IndexedMetadata, leading: Leading): LogEnds 
   for (const segment of segmentsLedBy(metadata, leading.self.nodeId)) {
     const { segmentId, topic, partition, baseOffset: from } = segment;
     const record = partitionRecord(metadata, topic, partition);
-    if (record === undefined || !isTiered(settingsOf(metadata, topic))) continue;
+    if (record === undefined || !isBackedUp(settingsOf(metadata, topic))) continue;
     const first = firstPendingAt(metadata, record);
     const last = record.segments.length - 1;
     if (sealed.length + last - first > SEALED_COUNT_MAX) {

@@ -96,6 +96,7 @@ test('a later commit does not decide a transaction that was open at the deletion
   await world.run(1000);
   // While the objects exist, they have the outcomes.
   await world.alter(topic, {
+    'backup.enable': 'false',
     'remote.storage.enable': 'false',
     'remote.log.delete.on.disable': 'true',
   });

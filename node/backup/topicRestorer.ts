@@ -41,7 +41,7 @@ import { TopicCopy } from './topicCopy.ts';
 import { reportTopicEnds } from './topicEndReports.ts';
 import type { EndReportOptions } from './topicEndReports.ts';
 import { deletionsOf, endReportOf, offsetsOf } from './topicOffsets.ts';
-import { findTopic, summaryOf } from './topicSource.ts';
+import { findTopic, summaryOf, restoredSettingsOf } from './topicSource.ts';
 
 /** How long a restore waits for the ends of a topic that was just deleted. */
 const ENDS_MS_MAX = 2000;
@@ -296,7 +296,7 @@ export class TopicRestorer {
       type: 'FinishTopicRestore',
       topicId,
       ...factor,
-      settings: topic.settings,
+      settings: restoredSettingsOf(found),
       plans,
       nowMs: Math.floor(clock.wallMs()),
     });

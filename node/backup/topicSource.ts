@@ -1,7 +1,8 @@
 /** Finds the restore point from which a running cluster brings a topic back. */
 import { WalrusError, isWalrusError } from '../../base/errors.ts';
 import { inTurns } from '../../base/scheduling/sliced.ts';
-import { isTiered } from '../../base/configs/tieringConfigs.ts';
+import { isBackedUp } from '../../base/configs/tieringConfigs.ts';
+import type { TopicSettings } from '../../base/configs/topicSettings.ts';
 import type { StartedTopicRestore, TopicRestoreRequest } from '../../protocol/admin/tiering.ts';
 import { countWithoutHoles } from '../state/gaps.ts';
 import { settingsOf } from '../state/queries.ts';
@@ -60,7 +61,7 @@ export async function findTopic(
     throw new WalrusError('TOPIC_NOT_FOUND', `${what}: ${why}`);
   }
   if (
-    isTiered(settingsOf(point.state, name)) ||
+    isBackedUp(settingsOf(point.state, name)) ||
     topic.partitions.some((each) => uploadedTo(each) > 0)
   )
     return { point, topic };
@@ -118,8 +119,18 @@ export function summaryOf(
 /** The partitions that may end before the time of the backup. */
 export function laggingPartitionsOf({ point, topic }: BackedUpTopic): ReadonlySet<number> {
   const { state, manifest, cuts } = point;
-  if (cuts.length === 0 || !isTiered(settingsOf(state, topic.name)))
+  if (cuts.length === 0 || !isBackedUp(settingsOf(state, topic.name)))
     return new Set(topic.partitions.keys());
   const lagging = incompletePartitions(state, manifest).filter((each) => each.topic === topic.name);
   return new Set(lagging.map(({ partition }) => partition));
+}
+
+/**
+ * The settings of the restored topic. Without `backup.enable`, its `remote.storage.enable` would be
+ * taken for a choice from below feature level 10, so this adds the value that has applied.
+ */
+export function restoredSettingsOf({ point: { state }, topic }: BackedUpTopic): TopicSettings {
+  const choice = settingsOf(state, topic.name)['backup.enable'];
+  const isAmbiguous = choice !== undefined && 'remote.storage.enable' in topic.settings;
+  return isAmbiguous ? { ...topic.settings, 'backup.enable': choice } : topic.settings;
 }

@@ -2,7 +2,7 @@
 import { compactionConfigsOf, isCompacted } from '../../base/configs/cleanupPolicy.ts';
 import type { CompactionConfigs } from '../../base/configs/cleanupPolicy.ts';
 import { UNLIMITED } from '../../base/configs/namedNumbers.ts';
-import { isTiered, localRetentionOf } from '../../base/configs/tieringConfigs.ts';
+import { isBackedUp, localRetentionOf } from '../../base/configs/tieringConfigs.ts';
 import { MIB, offset } from '../../base/units.ts';
 import type { Offset } from '../../base/units.ts';
 import { MAX_REWRITE_INPUTS } from '../state/limits.ts';
@@ -133,7 +133,7 @@ function awaitsUpload(
   return (
     metadata.tiering.isEnabled &&
     segment.baseOffset >= uploadedTo(record) &&
-    isTiered(settingsOf(metadata, segment.topic))
+    isBackedUp(settingsOf(metadata, segment.topic))
   );
 }
 

@@ -136,7 +136,7 @@ test('a lost compacted segment does not fall back on a damaged object', async ()
 });
 
 test('accept-loss gives up nothing for a range that is not lost', async () => {
-  const { world, topic } = await withTopic({ ...SMALL, 'remote.storage.enable': 'false' }, 6);
+  const { world, topic } = await withTopic({ ...SMALL, 'backup.enable': 'false' }, 6);
   const { segmentId } = world.segmentAt(topic, 0);
   const sealed = { topic, partition: 0, segmentId, from: offset(0), to: offset(4), obstacle: null };
   const open = { ...sealed, segmentId: world.segmentAt(topic, 4).segmentId, to: null };

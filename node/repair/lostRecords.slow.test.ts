@@ -17,7 +17,7 @@ import { LossyCluster } from '../testing/lossyCluster.ts';
 import { COMPACTED, tableOf } from '../testing/tiering/tieredCluster.ts';
 
 const TIERED = { 'segment.entries': '4' };
-const LOCAL = { ...TIERED, 'remote.storage.enable': 'false' };
+const LOCAL = { ...TIERED, 'backup.enable': 'false' };
 const SINGLE = { replicationFactor: 1 };
 
 /** Accepts every loss. Then all other records are readable and replicated, and writes continue. */
@@ -311,7 +311,7 @@ test.each([
 ])('a mirror with %d other losses does not hide its lost records', async (otherCount, state) => {
   const world = await LossyCluster.of(3);
   const source = { clusterId: 'kafka', topicId: '' };
-  const settings = { 'remote.storage.enable': 'false' };
+  const settings = { 'backup.enable': 'false' };
   const { topicId } = await world.call(APIS.CreateMirror, {
     name: 'copy',
     partitions: 1,

@@ -6,7 +6,7 @@
 import type { StoreReader } from '../../base/system/objectStore.ts';
 import { DEFAULT_OFFSET_GAP } from '../../base/cluster/offsetGap.ts';
 import { isWalrusError } from '../../base/errors.ts';
-import { isTiered } from '../../base/configs/tieringConfigs.ts';
+import { isBackedUp } from '../../base/configs/tieringConfigs.ts';
 import { nodeId } from '../../base/units.ts';
 import type { NodeId, SegmentId } from '../../base/units.ts';
 import type { DamagedObject } from '../../protocol/admin/tiering.ts';
@@ -261,7 +261,7 @@ function contentOf(state: MutableMetadata): Content {
     userCount: state.users.size,
     nodesNeeded: mostReplicatedTopic(state)?.replication.ackQuorum ?? 1,
     excludedTopics: [
-      ...new Set(all.flatMap(({ at, settings }) => (isTiered(settings) ? [] : at.topic))),
+      ...new Set(all.flatMap(({ at, settings }) => (isBackedUp(settings) ? [] : at.topic))),
     ],
     damaged: all.flatMap(({ at: { topic, partition }, record }) =>
       remoteOf(record).damage.map(({ from, to, key }) => ({ topic, partition, from, to, key })),

@@ -1,7 +1,7 @@
 /** Decides what a partition's remote log needs next. Pure. */
 import { supports } from '../../base/cluster/features.ts';
 import { isCompacted } from '../../base/configs/cleanupPolicy.ts';
-import { isTiered } from '../../base/configs/tieringConfigs.ts';
+import { isBackedUp } from '../../base/configs/tieringConfigs.ts';
 import type { IndexedMetadata } from '../state/mutableMetadata.ts';
 import type { PartitionIdentity } from '../state/partitionKey.ts';
 import { partitionRecord, segmentAt, settingsOf, sizeOf } from '../state/queries.ts';
@@ -47,7 +47,7 @@ export function nextStep(
     (isRecalling ? null : fold(metadata, record, abilities.pageLength)) ?? upload(metadata, record);
   // Retention goes by the first extent, so that must be a single segment.
   const first = unfold(record, remoteOf(record).extents[0]);
-  const written = abilities.canWrite && isTiered(settings) ? writing() : null;
+  const written = abilities.canWrite && isBackedUp(settings) ? writing() : null;
   const recalled = isRecalling && abilities.hasSpace ? recall(metadata, record) : null;
   return written ?? first ?? recalled ?? whenIdle(metadata, record, abilities);
 }

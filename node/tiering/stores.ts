@@ -7,7 +7,7 @@ import { encodeUtf8 } from '../../base/binary/bytes.ts';
 import { WalrusError, isWalrusError } from '../../base/errors.ts';
 import { DELETE_COUNT_MAX, isBucket, storeError } from '../../base/system/objectStore.ts';
 import type { ByteRange, ObjectStore, OpenStore } from '../../base/system/objectStore.ts';
-import { isTiered } from '../../base/configs/tieringConfigs.ts';
+import { isBackedUp } from '../../base/configs/tieringConfigs.ts';
 import { KIB } from '../../base/units.ts';
 import type { FailureScope } from '../../protocol/admin/tiering.ts';
 import type { StoreTraffic } from '../metrics/tiering.ts';
@@ -317,6 +317,6 @@ function hasUploads({ topics, tiering }: Metadata): boolean {
 function isInUse(metadata: Metadata): boolean {
   return (
     hasUploads(metadata) ||
-    [...metadata.topics.keys()].some((name) => isTiered(settingsOf(metadata, name)))
+    [...metadata.topics.keys()].some((name) => isBackedUp(settingsOf(metadata, name)))
   );
 }

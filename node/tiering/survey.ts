@@ -1,7 +1,7 @@
 /** The metadata leader's view of tiered storage: its own metadata, and each node's report. */
 import { isWalrusError } from '../../base/errors.ts';
 import { inTurns, visitEach } from '../../base/scheduling/sliced.ts';
-import { isTiered } from '../../base/configs/tieringConfigs.ts';
+import { isBackedUp } from '../../base/configs/tieringConfigs.ts';
 import type {
   BackupStatus,
   DamagedObject,
@@ -29,6 +29,7 @@ import type { Stores } from './stores.ts';
 
 const REPORT_TIMEOUT_MS = 1000;
 const LISTED_DAMAGE_MAX = 20;
+const LISTED_TOPICS_MAX = 100;
 
 export interface SurveyOptions extends TieringContext {
   readonly rpc: PeerRpc;
@@ -47,7 +48,7 @@ export function reportOf({
   let oldestPendingMs = 0;
   for (const segment of segmentsLedBy(metadata, self.nodeId)) {
     if (
-      !isTiered(settingsOf(metadata, segment.topic)) ||
+      !isBackedUp(settingsOf(metadata, segment.topic)) ||
       host.highWatermark(segment) === segment.baseOffset
     )
       continue;
@@ -110,9 +111,9 @@ export async function survey(
     for (const each of inheritedExtents(metadata, record))
       inheritedBytes += each.sizeBytes + each.indexBytes;
     for (const { from, to, key } of damage) damaged.push({ topic, partition, from, to, key });
-    if (!isTiered(configs)) excluded.add(topic);
+    if (!isBackedUp(configs)) excluded.add(topic);
     const next = oldestPending(metadata, record);
-    if (!isTiered(configs) || next.state !== 'SEALED') return;
+    if (!isBackedUp(configs) || next.state !== 'SEALED') return;
     totals.pendingBytes += pendingBytesOf(metadata, record);
     totals.oldestPendingMs = Math.max(
       totals.oldestPendingMs,
@@ -140,6 +141,7 @@ export async function survey(
     ...(!isEnabled && settings.location === '' && { pendingBytes: 0, oldestPendingMs: 0 }),
     lastBackupAtMs: backups.findLast(({ isFinished }) => isFinished)?.atMs ?? null,
     excludedTopicCount: excluded.size,
+    excludedTopics: [...excluded].sort().slice(0, LISTED_TOPICS_MAX),
     damagedCount: damaged.length,
     damaged: damaged.slice(0, LISTED_DAMAGE_MAX),
     restoredFrom: origins.at(-1) ?? null,

@@ -82,6 +82,13 @@ test.each([
   expect(newTopicOf(topic(spec))).toEqual(created);
 });
 
+test('a topic that the upgrade has opted out of the backup is created again without one', () => {
+  const spec = { settings: { 'remote.storage.enable': false } };
+  const converted = topic(spec, { settings: { 'backup.enable': 'false' } });
+  expect(newTopicOf(converted).settings['backup.enable']).toBe('false');
+  expect(newTopicOf(topic(spec)).settings).toEqual({ 'remote.storage.enable': 'false' });
+});
+
 describe('changeOf()', () => {
   test.each([
     ['nothing is named', topic(), null, ''],

@@ -48,8 +48,19 @@ export function newTopicOf(
     name: topicNameOf(topic),
     partitions,
     ...(replicas === undefined ? {} : { replicas, ackQuorum: (replicas + 1) / 2 }),
-    settings: valuesOf(settings),
+    settings: { ...inheritedOptOutOf(topic), ...valuesOf(settings) },
   };
+}
+
+/**
+ * Below feature level 10, a spec opted out of the backup with `remote.storage.enable: false`. The
+ * upgrade has converted the topic but not the spec, so a topic that is created again keeps that.
+ */
+function inheritedOptOutOf({ spec, status }: WalrusTopic): SettingValues {
+  const isOptedOut =
+    valuesOf(spec.settings)['remote.storage.enable'] === 'false' &&
+    status?.settings?.['backup.enable'] === 'false';
+  return isOptedOut ? { 'backup.enable': 'false' } : {};
 }
 
 /** @returns null if there is nothing to change, or nothing that can be changed. */

@@ -57,6 +57,8 @@ export interface TieringStatus {
   readonly oldestPendingMs: number;
   /** How many topics opt out of uploads. Absent in release 0.4.0. */
   readonly excludedTopicCount?: number;
+  /** The first hundred of them. Absent up to release 0.9.0. */
+  readonly excludedTopics?: readonly string[];
   /** When the metadata was last backed up, in ms since 1970. */
   readonly lastBackupAtMs: number | null;
   readonly damagedCount: number;

@@ -7,7 +7,7 @@ import { LeaderAdmin } from '../../admin/leaderAdmin.ts';
 import { LossyCluster } from '../../testing/lossyCluster.ts';
 import { tableOf } from '../../testing/tiering/tieredCluster.ts';
 
-const LOCAL = { 'segment.entries': '4', 'remote.storage.enable': 'false' };
+const LOCAL = { 'segment.entries': '4', 'backup.enable': 'false' };
 
 async function filled(): Promise<{ world: LossyCluster; topic: string }> {
   const world = await LossyCluster.of(3);

@@ -60,6 +60,6 @@ test('the cluster counts the topics that opt out of the store', async () => {
     return (await http.ok<Cluster>('GET /cluster')).tiering?.excludedTopicCount;
   };
   expect(await excluded()).toBe(0);
-  await http.ok('POST /topics', { name: 'scratch', configs: { 'remote.storage.enable': 'false' } });
+  await http.ok('POST /topics', { name: 'scratch', configs: { 'backup.enable': 'false' } });
   expect(await excluded()).toBe(1);
 });

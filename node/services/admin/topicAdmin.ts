@@ -5,7 +5,7 @@
  */
 import { supports } from '../../../base/cluster/features.ts';
 import { WalrusError, isWalrusError } from '../../../base/errors.ts';
-import { isTiered } from '../../../base/configs/tieringConfigs.ts';
+import { isBackedUp } from '../../../base/configs/tieringConfigs.ts';
 import { changedSettings, hasConfigs } from '../../../base/configs/topicSettings.ts';
 import type { TopicSettingChanges, TopicSettings } from '../../../base/configs/topicSettings.ts';
 import { alterTopicWith } from '../../../protocol/client/alterTopic.ts';
@@ -26,7 +26,7 @@ import { checkFactor } from '../../state/handlers/setReplication.ts';
 import { settingsOf } from '../../state/queries.ts';
 import { DEFAULT_FACTOR } from '../../state/replicationFactor.ts';
 import type { Refusal } from '../../state/result.ts';
-import { checkTiering } from '../../state/tiering/configs.ts';
+import { checkBackupConflict, checkTiering } from '../../state/tiering/configs.ts';
 import type { Replication } from '../../state/types.ts';
 import { callLeader } from './leaderRequests.ts';
 import { topicNotFound } from '../../log/router.ts';
@@ -102,15 +102,17 @@ export class TopicAdmin {
     return changedSettings({}, storable);
   }
 
+  /** @param own - The topic's present settings; null for a change of the defaults. */
   async #storable(
     changes: TopicSettingChanges,
-    present: TopicSettings,
+    own: TopicSettings | null,
   ): Promise<TopicSettingChanges> {
-    const mayLag = hasConfigs(changes) && !supports(this.#router.metadata, 'topicConfigs');
+    const needed = 'backup.enable' in changes ? 'backupConfig' : 'topicConfigs';
+    const mayLag = hasConfigs(changes) && !supports(this.#router.metadata, needed);
     if (mayLag) await this.#router.barrier();
-    const refusal = checkTiering(this.#router.metadata, changes);
-    if (refusal !== null) throw new WalrusError(refusal.code, refusal.message);
-    return storableChanges(changes, present, this.#router.metadata.featureLevel);
+    const { metadata } = this.#router;
+    throwRejection(checkTiering(metadata, changes) ?? checkBackupConflict(metadata, changes, own));
+    return storableChanges(changes, own ?? metadata.topicDefaults, metadata.featureLevel);
   }
 
   /** After an unknown outcome, a retry is only safe if an existing topic counts as success. */
@@ -155,7 +157,7 @@ export class TopicAdmin {
           'Name the topic that is to get more partitions or another replication factor';
         throw new WalrusError('INVALID_CONFIG', message);
       }
-      const changes = await this.#storable(wanted, this.#router.metadata.topicDefaults);
+      const changes = await this.#storable(wanted, null);
       if (!isOnlyChecked) await this.#propose({ type: 'AlterSettings', topic: null, changes });
       return;
     }
@@ -229,7 +231,7 @@ export class TopicAdmin {
       rpc,
       metadata: { state: metadata, leaderAddress },
     } = this.#context.parts;
-    const hasCuts = metadata.tiering.lastCut.index > 0 && isTiered(settingsOf(metadata, name));
+    const hasCuts = metadata.tiering.lastCut.index > 0 && isBackedUp(settingsOf(metadata, name));
     if (hasCuts && leaderAddress !== null)
       await Promise.allSettled([rpc.call(leaderAddress, CUT_NOW, null, CUT_NOW_TIMEOUT_MS)]);
   }

@@ -61,6 +61,9 @@ export function checkSettings(settings: TopicSettingChanges, featureLevel: numbe
     const names = Object.keys(settings).filter(isConfigName).join(', ');
     return tooEarly(names, FEATURES.topicConfigs, featureLevel);
   }
+  if (!supports({ featureLevel }, 'backupConfig') && 'backup.enable' in settings) {
+    return tooEarly('backup.enable', FEATURES.backupConfig, featureLevel);
+  }
   for (const [name, value] of Object.entries(settings)) {
     const alias = aliasOf(name);
     const isSetTwice = alias !== undefined && alias in settings;

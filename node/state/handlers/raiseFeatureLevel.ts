@@ -1,9 +1,10 @@
 /** RaiseFeatureLevel: from now on the commands and formats of a higher level are used. */
-import { FEATURE_LEVEL_MAX } from '../../../base/cluster/features.ts';
+import { FEATURE_LEVEL_MAX, supports } from '../../../base/cluster/features.ts';
 import type { ApplyResult } from '../applyResult.ts';
 import type { CommandOf, DiskBoot } from '../commands.ts';
 import type { MutableMetadata } from '../mutableMetadata.ts';
 import { done, refuse } from '../result.ts';
+import { adoptBackupConfig } from '../tiering/configs.ts';
 
 /**
  * Refused when a node has registered since the proposer asked: it may run an earlier version.
@@ -26,6 +27,8 @@ export function raiseFeatureLevel(
       'Cannot raise the feature level: a node has started since it was asked',
     );
   }
+  const hadBackupConfig = supports(state, 'backupConfig');
   state.raiseFeatureLevel(level);
+  if (!hadBackupConfig && supports(state, 'backupConfig')) adoptBackupConfig(state);
   return done();
 }

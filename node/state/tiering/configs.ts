@@ -1,5 +1,8 @@
 /** How topic configs depend on the object store. */
+import { supports } from '../../../base/cluster/features.ts';
 import { isCompacted } from '../../../base/configs/cleanupPolicy.ts';
+import { asksForRemoteDeletion, withBackupChoice } from '../../../base/configs/tieringConfigs.ts';
+import { changedSettings } from '../../../base/configs/topicSettings.ts';
 import type { TopicSettingChanges, TopicSettings } from '../../../base/configs/topicSettings.ts';
 import type { ApplyResult } from '../applyResult.ts';
 import type { MutableMetadata } from '../mutableMetadata.ts';
@@ -9,6 +12,8 @@ import type { Refusal } from '../result.ts';
 import type { Metadata, TopicRecord } from '../types.ts';
 import { hasEvicted } from './remoteLog.ts';
 
+const NEEDING_STORE = ['remote.storage.enable', 'backup.enable'] as const;
+
 /** EnableTiering: the cluster has a store, which all topics use unless they opt out. */
 export function enableTiering(state: MutableMetadata): ApplyResult {
   state.tiering = { ...state.tiering, isEnabled: true };
@@ -17,8 +22,47 @@ export function enableTiering(state: MutableMetadata): ApplyResult {
 }
 
 /** Resetting the cluster's defaults must not stop its backups. */
-export function withTieringDefault({ tiering }: Metadata, defaults: TopicSettings): TopicSettings {
-  return tiering.isEnabled ? { 'remote.storage.enable': 'true', ...defaults } : defaults;
+export function withTieringDefault(metadata: Metadata, defaults: TopicSettings): TopicSettings {
+  if (!metadata.tiering.isEnabled) return defaults;
+  const backup = supports(metadata, 'backupConfig') && { 'backup.enable': 'true' };
+  return { 'remote.storage.enable': 'true', ...backup, ...defaults };
+}
+
+/** The step to feature level 10, which neither starts nor ends the uploads of any topic. */
+export function adoptBackupConfig(state: MutableMetadata): void {
+  state.setTopicDefaults(withBackupChoice(state.topicDefaults));
+  for (const topic of [...state.topics.values()]) {
+    const settings = withBackupChoice(topic.settings);
+    if (settings !== topic.settings) state.putTopic({ ...topic, settings });
+  }
+}
+
+/**
+ * Why changes would have no effect, given the backup that applies after them; or null.
+ * @param own - The topic's present settings; null for a change of the defaults.
+ */
+export function checkBackupConflict(
+  metadata: Metadata,
+  changes: TopicSettingChanges,
+  own: TopicSettings | null,
+): Refusal | null {
+  const { topicDefaults } = metadata;
+  const after =
+    own === null
+      ? withTieringDefault(metadata, changedSettings(topicDefaults, changes))
+      : changedSettings(topicDefaults, changedSettings(own, changes));
+  if (changes['remote.storage.enable'] === 'true' && after['backup.enable'] === 'false') {
+    const why = 'backup.enable=false rules out uploads; also set backup.enable=true';
+    return refuse('INVALID_CONFIG', `remote.storage.enable cannot be true: ${why}`);
+  }
+  const isAsked =
+    changes['remote.storage.enable'] === 'false' ||
+    changes['remote.log.delete.on.disable'] === 'true';
+  if (!isAsked || !asksForRemoteDeletion(after) || after['backup.enable'] !== 'true') return null;
+  return refuse(
+    'INVALID_CONFIG',
+    'remote.log.delete.on.disable would delete the backup: to confirm that, also set backup.enable=false; to keep the backup, leave remote.log.delete.on.disable false',
+  );
 }
 
 /** Why changes cannot be applied to these topics, or null. */
@@ -27,10 +71,11 @@ export function checkTiering(
   changes: TopicSettingChanges,
   topics: Iterable<TopicRecord> = [],
 ): Refusal | null {
-  if (changes['remote.storage.enable'] === 'true' && !metadata.tiering.isEnabled) {
+  const enabled = NEEDING_STORE.find((name) => changes[name] === 'true');
+  if (enabled !== undefined && !metadata.tiering.isEnabled) {
     const why =
       'the cluster has no object store (node setting objectStore), or has not reached it yet';
-    return refuse('INVALID_CONFIG', `remote.storage.enable cannot be true: ${why}`);
+    return refuse('INVALID_CONFIG', `${enabled} cannot be true: ${why}`);
   }
   for (const { name, partitions } of isCompacted(changes) ? topics : []) {
     if (isCompacted(settingsOf(metadata, name))) continue;

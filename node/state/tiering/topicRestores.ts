@@ -3,6 +3,8 @@
  * be copied to their keys. The topic then appears in one step, with all records and offsets.
  */
 import { assertDefined } from '../../../base/assert.ts';
+import { supports } from '../../../base/cluster/features.ts';
+import { withBackupChoice } from '../../../base/configs/tieringConfigs.ts';
 import { checkOffsetGap } from '../../../base/cluster/offsetGap.ts';
 import type { Offset } from '../../../base/units.ts';
 import type { ApplyResult } from '../applyResult.ts';
@@ -11,6 +13,8 @@ import { checkLevel } from '../featureLevel.ts';
 import { commitPositions } from '../handlers/commitPositions.ts';
 import { checkPlans, whyNotCreated } from '../handlers/createTopic.ts';
 import { openSegment } from '../handlers/openPlan.ts';
+import { withFailedRanges } from '../handlers/shareFailures.ts';
+import { FAILED_LABEL, type PendingRange, failedRangesIn } from '../shares.ts';
 import { applyShareCommand } from '../handlers/shares.ts';
 import type { MutableMetadata, MutablePartition, MutableTopic } from '../mutableMetadata.ts';
 import { accept, done, refuse } from '../result.ts';
@@ -183,7 +187,8 @@ function finish(
     name,
     topicId,
     replication,
-    settings,
+    // The backup, or this command, may be from before the level.
+    settings: supports(state, 'backupConfig') ? withBackupChoice(settings) : settings,
     createdAtMs: nowMs,
     partitions: staged.map((each, at) => partitionOf(each, restore.plan?.offsets[at]?.lowestValid)),
     requestedFactor: command.requestedFactor ?? undefined,
@@ -228,15 +233,7 @@ function partitionOf(
 
 /** Through the commands of queues, so that their limits apply. */
 function restoreQueue(state: MutableMetadata, topic: MutableTopic, slice: QueueSlice): void {
-  const {
-    group,
-    partition,
-    nextOffset,
-    configs: defaults,
-    pending: added,
-    failedCount,
-    kept,
-  } = slice;
+  const { group, partition, nextOffset, configs: defaults, pending, failedCount, kept } = slice;
   const starts = [{ partition, offset: nextOffset }];
   applyShareCommand(state, {
     type: 'StartShares',
@@ -247,11 +244,18 @@ function restoreQueue(state: MutableMetadata, topic: MutableTopic, slice: QueueS
     defaults,
   });
   const share = { group, topic: topic.name, partition, expectedAt: state.lastApplied, writeId: '' };
+  const isFailed = ({ state: stage, label }: PendingRange): boolean =>
+    stage === 'Dead' && label === FAILED_LABEL && supports(state, 'failedRanges');
+  const added = pending.filter((each) => !isFailed(each));
   const changes = { nextOffset, added, removed: [], failedCount, kept, forgotten: [] };
   applyShareCommand(state, {
     type: 'UpdateSharesAndFailures',
     updates: [{ ...share, ...changes }],
   });
+  const failed = pending.filter(isFailed).map(({ from, count }) => ({ from, count }));
+  const stored = state.shares.get(share);
+  if (stored !== undefined && failed.length > 0)
+    state.shares.set(share, withFailedRanges(stored, [...failedRangesIn(stored), ...failed]));
 }
 
 /** The usual limits apply, and a group that has changed its type since gets nothing. */

@@ -251,11 +251,12 @@ async function emptiedStore(): Promise<void> {
   await world.alter(topic, { 'local.retention.ms': '0' });
   await world.run(3000);
   await world.alter(topic, {
+    'backup.enable': 'false',
     'remote.storage.enable': 'false',
     'remote.log.delete.on.disable': 'true',
   });
   await world.until(() => world.status?.failures.length === 0);
-  await world.alter(topic, { 'remote.storage.enable': null });
+  await world.alter(topic, { 'backup.enable': null, 'remote.storage.enable': null });
   await world.until(() => world.localStart(topic) === 20);
   assert.equal((await world.read(topic, 0)).length, 24);
   assert.equal(await world.alter(topic, { 'cleanup.policy': 'compact' }), 'INVALID_CONFIG');
@@ -335,7 +336,7 @@ async function onlyReplicaDown(): Promise<void> {
 
 async function restore(): Promise<void> {
   const { world, topic } = await evicted(12);
-  const excluded = await world.topic({ 'remote.storage.enable': 'false', 'segment.entries': '4' });
+  const excluded = await world.topic({ 'backup.enable': 'false', 'segment.entries': '4' });
   await world.fill(excluded, 5);
   await world.fill(topic, 2);
   const topics = [{ name: topic, partitions: [{ partitionIndex: 0, committedOffset: 7 }] }];

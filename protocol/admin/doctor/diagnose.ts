@@ -47,7 +47,7 @@ import {
 import { listenersUnadvertised, principalsUnmatched } from './findings/access.ts';
 import { certificatesAmbiguous, userNamesShared } from './findings/certificates.ts';
 import { queuesBlocked } from './findings/queues.ts';
-import { backupFindings } from './findings/backup.ts';
+import { backupFindings, topicsNotBackedUp } from './findings/backup.ts';
 import {
   markerLost,
   objectsDamaged,
@@ -95,6 +95,7 @@ const CHECKS: readonly Check[] = [
   storeWithoutScheme,
   backupFindings,
   uploadsBehind,
+  topicsNotBackedUp,
   policiesDiffer,
   disksFull,
   storageQuotasFull,

@@ -148,3 +148,20 @@ function held({ heldTopicCount }: BackupStatus): Finding | null {
     command: 'walrus topic release-retention --all',
   };
 }
+
+/** Names all that the status has, because the upgrade to feature level 10 may have chosen them. */
+export function topicsNotBackedUp({ tiering }: Pick<Facts, 'tiering'>): Finding[] {
+  if (tiering?.isEnabled !== true) return [];
+  const { excludedTopicCount: count = 0, excludedTopics: names = [] } = tiering;
+  if (count === 0) return [];
+  const rest = count > names.length ? ` and ${count - names.length} more` : '';
+  const which = names.length === 0 ? '' : `: ${names.join(', ')}${rest}`;
+  return [
+    {
+      severity: 'notice',
+      what: `${counted(count, 'topic is', 'topics are')} not backed up${which}`,
+      why: 'Losing the disks would cost their records. They have backup.enable=false or remote.log.copy.disable=true. Below feature level 10, remote.storage.enable=false has that effect, and the upgrade turns it into backup.enable=false',
+      command: `walrus topic alter ${names[0] ?? 'TOPIC'} --config backup.enable=true   # unless its records must stay out of the object store`,
+    },
+  ];
+}
