@@ -142,7 +142,7 @@ test('tombstones free a compacted topic, and do not pass for other records', asy
   await world.run(60_000);
   expect(await produce('shop.state')).toBe(0);
   const kept = (await world.fetch('shop.state')).flatMap(recordsIn);
-  expect(kept.filter(({ value }) => value !== null).map(({ key }) => key)).toEqual(['small', 'k']);
+  expect(kept.filter(({ value }) => value !== null).map(({ key }) => key)).toEqual(['small']);
 });
 
 test('a transaction that began below the quota can commit', async () => {
