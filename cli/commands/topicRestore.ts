@@ -43,8 +43,9 @@ export const topicRestore: CommandBody = {
     'with-groups': {
       kind: 'switch',
       description:
-        'Also restores the committed offsets of its groups, and the state of its queues.',
+        'Also restores the committed offsets of its groups, and the state of its queues. That is the default without `--as`.',
     },
+    'without-groups': { kind: 'switch', description: 'Leaves those out.' },
     'hold-retention': {
       kind: 'switch',
       description: 'Suspends its retention until `walrus topic release-retention`.',
@@ -138,12 +139,20 @@ function requestOf(context: CommandContext): TopicRestoreRequest {
     timeMs,
     as: textOf(context, 'as'),
     backup: textOf(context, 'backup'),
-    withGroups: isGiven(context, 'with-groups'),
+    withGroups: restoresGroups(context, topic),
     holdsRetention: isGiven(context, 'hold-retention'),
     // Absent unless given, because nodes up to release 0.5.0 reject them.
     offsetGap: offsetGapOf(context),
     allowsPartial: isGiven(context, 'allow-partial') || undefined,
   };
+}
+
+/** Decided here too, because nodes up to release 0.9.0 leave them out by default. */
+function restoresGroups(context: CommandContext, topic: string): boolean {
+  const isWanted = isGiven(context, 'with-groups');
+  const isDeclined = isGiven(context, 'without-groups');
+  if (isWanted && isDeclined) throw new UsageError('Give either --with-groups or --without-groups');
+  return isWanted || (!isDeclined && (textOf(context, 'as') ?? topic) === topic);
 }
 
 function warnAbout(

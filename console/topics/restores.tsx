@@ -31,7 +31,7 @@ export function RestoreTopic({ label, topic }: { label: string; topic?: string }
           hint="Such as 2026-03-01 12:00+01:00. Without a zone, it is UTC."
         />
         <div className="pair">
-          <Field label="Group offsets" name="groups" options={['Leave out', 'Restore']} />
+          <Field label="Group offsets" name="groups" options={['Restore', 'Leave out']} />
           <Field label="Retention" name="retention" options={['Apply', 'Hold']} />
         </div>
       </Form>

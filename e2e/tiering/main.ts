@@ -112,7 +112,7 @@ async function original(): Promise<void> {
     await succeeds(cluster, 'consume mistake --group late -n 11990');
     await succeeds(cluster, 'topic delete mistake');
     assert.match(await succeeds(cluster, 'topic restore --list'), /mistake .* deleted/);
-    await succeeds(cluster, 'topic restore mistake --with-groups');
+    await succeeds(cluster, 'topic restore mistake');
     assert.equal(
       await succeeds(cluster, 'consume mistake --group late'),
       lines.slice(-10).join(''),

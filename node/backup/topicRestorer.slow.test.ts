@@ -88,7 +88,7 @@ test('a topic that is deleted right after a write comes back whole', async () =>
   await world.deleteTopic(topic);
   await world.run(3000);
   assert.equal((await world.ask(LIST_TOPIC_RESTORES, null)).deleted[0]?.name, topic);
-  await restore(world, { topic, withGroups: true });
+  await restore(world, { topic });
   const kept = world.written.get(topic)!.slice(6);
   assert.deepEqual(await world.read(topic), kept);
   assert.deepEqual(await world.configs(topic), configs);

@@ -121,7 +121,8 @@ export class TopicRestorer {
     const {
       topic: source,
       as: name = source,
-      withGroups = false,
+      // Without their offsets, the topic's consumers would skip or repeat its records.
+      withGroups = name === source,
       holdsRetention = false,
       allowsPartial = false,
       offsetGap = DEFAULT_OFFSET_GAP,

@@ -158,6 +158,7 @@ export interface TopicRestoreRequest {
   readonly as?: string | undefined;
   readonly timeMs?: number | undefined;
   readonly backup?: string | undefined;
+  /** Default: true, unless the topic gets another name. */
   readonly withGroups?: boolean | undefined;
   readonly holdsRetention?: boolean | undefined;
   /** How many offsets a partition skips if its end is unknown. */

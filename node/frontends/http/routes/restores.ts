@@ -22,7 +22,10 @@ export const RESTORE_ROUTES = {
       as: optional(TOPIC_NAME, 'The name of the new topic, if it differs.'),
       timeMs: optional(count, 'Default: just before its last deletion.'),
       backup: optional(string, 'The name of a backup, instead of a time.'),
-      withGroups: optional(boolean, 'Also restores committed offsets and queues.'),
+      withGroups: optional(
+        boolean,
+        'Also restores committed offsets and queues. Default: true, unless the name differs.',
+      ),
       holdsRetention: optional(boolean, 'Suspends its retention.'),
       offsetGap: optional(count, `Only where the end is unknown. ${OFFSET_GAP_HELP}`),
       allowsPartial: optional(
