@@ -17,6 +17,7 @@ import {
 import { maxGroupsAt } from '../../state/limits.ts';
 import { appliedPolicy } from '../../state/policies.ts';
 import type { ServerContext } from '../../server/serverContext.ts';
+import { countRedrivable } from '../../state/shares.ts';
 
 /** How often the metadata leader looks for idle groups. */
 const PASS_MS = 60_000;
@@ -77,8 +78,10 @@ export class GroupExpiry {
     const { groups, groupConfigs, shares } = metadata;
     const lacksConfigs = groupConfigs.size >= maxGroupsAt(metadata) && !groupConfigs.has(group);
     const full = lacksConfigs ? groupConfigs : shares;
+    const hasOpenJobs = (other: string): boolean =>
+      shares.ofGroup(other).some((each) => each.pending.length + countRedrivable(each) > 0);
     const helps = (other: string): boolean =>
-      other !== group && full.has(other) && !groups.has(other);
+      other !== group && full.has(other) && !groups.has(other) && !hasOpenJobs(other);
     if (await this.#evictOldest(helps)) return true;
     this.#nextQueueEvictionMs = clock.monotonicMs() + EVICTION_PAUSE_MS;
     return false;

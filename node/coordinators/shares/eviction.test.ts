@@ -8,7 +8,7 @@ import { maxGroupsAt } from '../../state/limits.ts';
 const WEEK_MS = 7 * 24 * 3_600_000;
 
 test.each(['shares', 'groupConfigs'] as const)(
-  'with too many %s, queues that nobody has polled for a week are evicted',
+  'with too many %s, queues that nobody has polled for a week are evicted, unless they have failed jobs',
   async (table) => {
     const node = await new SecuredNode('off', { limits: { groupRetentionMs: 1 } }).start();
     const { metadata } = node;
@@ -24,7 +24,9 @@ test.each(['shares', 'groupConfigs'] as const)(
       );
     const changes = [{ name: 'share.retry.backoff.ms', value: '1' }];
     await node.wait(node.binary().call(APIS.AlterGroupConfigs, { group: 'configs', changes }));
-    for (const group of ['polled', 'recent', 'unused']) await poll(group);
+    for (const group of ['failed', 'polled', 'recent', 'unused']) await poll(group);
+    const [failed] = metadata.shares.ofGroup('failed');
+    metadata.shares.set(failed!, { ...failed!, failedRanges: [{ from: 0, count: 1 }] });
     await node.run(125_000);
     // The table only claims to be nearly full, which keeps the simulator's checks quick.
     const count = () =>
@@ -34,7 +36,7 @@ test.each(['shares', 'groupConfigs'] as const)(
       get: () => others + count(),
     });
     await expect(poll('new')).rejects.toMatchObject({ code: 'LIMIT_REACHED' });
-    for (const group of ['configs', 'polled', 'unused']) {
+    for (const group of ['configs', 'failed', 'polled', 'unused']) {
       const { idleSinceMs } = groupRecordOf(metadata, group);
       expect(idleSinceMs).not.toBeNull();
       metadata.updateGroup(group, { idleSinceMs: idleSinceMs! - WEEK_MS });
@@ -43,7 +45,13 @@ test.each(['shares', 'groupConfigs'] as const)(
     await node.run(1100);
     await poll('new');
     const { groups } = await node.wait(node.binary().call(APIS.ListQueues, {}));
-    expect(groups).toEqual([...(table === 'shares' ? ['configs'] : []), 'new', 'polled', 'recent']);
+    expect(groups).toEqual([
+      ...(table === 'shares' ? ['configs'] : []),
+      'failed',
+      'new',
+      'polled',
+      'recent',
+    ]);
   },
   60_000,
 );
