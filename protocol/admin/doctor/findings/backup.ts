@@ -161,7 +161,7 @@ export function topicsNotBackedUp({ tiering }: Pick<Facts, 'tiering'>): Finding[
       severity: 'notice',
       what: `${counted(count, 'topic is', 'topics are')} not backed up${which}`,
       why: 'Losing the disks would cost their records. They have backup.enable=false or remote.log.copy.disable=true. Below feature level 10, remote.storage.enable=false has that effect, and the upgrade turns it into backup.enable=false',
-      command: `walrus topic alter ${names[0] ?? 'TOPIC'} --config backup.enable=true   # unless its records must stay out of the object store`,
+      command: `walrus topic alter ${names[0] ?? 'TOPIC'} --config backup.enable=true --config remote.log.copy.disable=default   # unless its records must stay out of the object store`,
     },
   ];
 }

@@ -127,7 +127,7 @@ const retentionUnlimited: Check = ({ keptForever }) => {
   return when(topics.length > 0, {
     severity: 'notice',
     what: `Records are never deleted in ${counted(topics.length, 'topic')}: ${listed(topics)}`,
-    why: "Unlike Kafka's, the default retention is unlimited",
+    why: "Unlike Kafka's, the default retention is unlimited. Setting one permanently deletes the older records",
     command: `walrus topic alter ${topics[0] ?? ''} --retention 7d`,
   });
 };
