@@ -16,7 +16,10 @@ const DEFAULT_RETRY_MS_MAX = 30_000;
 export const CLOSE_WAIT_MS_MAX = 5000;
 
 export interface ConsumeContext {
-  /** Aborts at the signal of `consume()`, at `close()`, and when the cursor is deleted. */
+  /**
+   * Aborts at the signal of `consume()`, at `close()`, and when the cursor is deleted. If the
+   * handler has taken it and it aborts, the list is not committed, even if the handler returns.
+   */
   readonly signal: AbortSignal;
 }
 
@@ -176,10 +179,19 @@ export class Consumer {
 
   /** Returns whether the handler has finished. */
   async #handle(records: EmbeddedRecord[]): Promise<boolean> {
+    const { signal } = this.#stop;
+    const use = { hasSignal: false };
+    const context: ConsumeContext = {
+      get signal(): AbortSignal {
+        use.hasSignal = true;
+        return signal;
+      },
+    };
     try {
-      await callHandler(this.#handler, records, { signal: this.#stop.signal });
+      await callHandler(this.#handler, records, context);
       this.#failureCount = 0;
-      return true;
+      // A handler that watches the signal may have returned early.
+      return !(use.hasSignal && signal.aborted);
     } catch (error) {
       if (this.#isCancellation(error)) return false;
       this.#failureCount += 1;

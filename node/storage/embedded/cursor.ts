@@ -30,7 +30,7 @@ export class EmbeddedCursor implements AsyncIterable<EmbeddedRecord> {
     this.#log = log;
     this.#note = note;
     this.#reader = this.#newReader();
-    this.#followers = new Followers(this.#reader, log);
+    this.#followers = new Followers(this.#reader, log, (message) => host.warn(message));
   }
 
   #newReader(): RecordReader {
@@ -118,7 +118,10 @@ export class EmbeddedCursor implements AsyncIterable<EmbeddedRecord> {
     return this.#reader.wait(signalOf('wait()', options));
   }
 
-  /** Reads and waits for records until the signal or `close()`. It commits nothing. */
+  /**
+   * Reads and waits for records until the signal or `close()`. It commits nothing. A loop that ends
+   * by `break` or an exception puts its record back, unless it has committed it.
+   */
   follow(options: WaitOptions = {}): AsyncGenerator<EmbeddedRecord, void, undefined> {
     return this.#followers.add(signalOf('follow()', options));
   }
@@ -145,8 +148,10 @@ export class EmbeddedCursor implements AsyncIterable<EmbeddedRecord> {
    * @returns the promise of this turn's appends.
    * @throws {WalrusError} OFFSET_OUT_OF_RANGE beyond the durable records, DISK_FAILED
    */
-  commit(next: number = this.position): Promise<void> {
-    return this.#commit(next, false);
+  commit(next?: number): Promise<void> {
+    if (next !== undefined) return this.#commit(next, false);
+    this.#followers.warnOfCommit();
+    return this.#commit(this.position, false);
   }
 
   #commit(next: number, isSeparate: boolean): Promise<void> {
@@ -154,6 +159,7 @@ export class EmbeddedCursor implements AsyncIterable<EmbeddedRecord> {
     checkDurable(this.#log, 'commit()', next);
     this.#host.change(this.#log);
     if (next > this.position) this.#reader.seek(offset(next));
+    this.#followers.onCommit(next);
     const note = this.#note;
     // A late commit must not go back to records that an earlier one has let retention delete.
     const commit = {

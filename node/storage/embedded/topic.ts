@@ -252,7 +252,9 @@ export class EmbeddedTopic {
     from: Offset | number = this.startOffset,
     options: WaitOptions = {},
   ): AsyncGenerator<EmbeddedRecord, void, undefined> {
-    const followers = new Followers(this.#readerAt('follow()', from), this.#log);
+    const followers = new Followers(this.#readerAt('follow()', from), this.#log, (message) =>
+      this.#host.warn(message),
+    );
     return followers.add(signalOf('follow()', options));
   }
 
