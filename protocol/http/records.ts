@@ -50,6 +50,7 @@ export const PAGE = object({
   cursor: about(string, 'Continues after this page.'),
   previous: optional(string, 'For `before`. The first page has it if there are earlier offsets.'),
   scanned: about(count, 'How many offsets this page covers, matching or not.'),
+  skipped: optional(count, 'How many offsets before this page were deleted before they were read.'),
   remaining: about(count, 'How many offsets follow. 0 at the end of the topic.'),
 });
 export type Page = ValueOf<typeof PAGE>;

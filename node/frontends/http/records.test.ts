@@ -131,7 +131,7 @@ test('a body may have a byte-order mark, headers as an object, and configs as nu
   });
 });
 
-test('a read shows only committed records, and ends before an open transaction', async () => {
+test('a read shows only committed records, and counts those behind an open transaction', async () => {
   await fill('atomic', []);
   const client = http.library({});
   const sent = Promise.withResolvers<null>();
@@ -146,15 +146,32 @@ test('a read shows only committed records, and ends before an open transaction',
     .catch(String);
   await http.wait(sent.promise);
   await http.run(500);
+  expect(await valuesOf('atomic')).toEqual(['committed']);
   expect(await http.ok('POST /topics/atomic/records', { value: 'plain' })).toMatchObject({
     results: [{ offset: 3 }],
   });
-  expect(await valuesOf('atomic')).toEqual(['committed']);
+  const held = await http.ok<Page>('GET /topics/atomic/records');
+  expect([valuesIn([held]), held.remaining]).toEqual([['committed'], 2]);
   decided.reject(new Error('Abort'));
   await http.wait(aborted);
   await http.run(500);
   expect(await valuesOf('atomic', 'limit=1')).toEqual(['committed', 'plain']);
   client.abort();
+});
+
+test('a page says how many records were deleted before they were read', async () => {
+  await fill('trimmed', numbered(5));
+  const line = 'GET /topics/trimmed/records?limit=1';
+  const first = await http.ok<Page>(line);
+  const client = http.library({});
+  await http.wait(client.admin.deleteRecords('trimmed', 0, 3));
+  await http.run(500);
+  client.abort();
+  const pages = [first];
+  for (const query of [`&cursor=${first.cursor}`, '&from=0', ''])
+    pages.push(await http.ok(line + query));
+  expect(pages.map(({ skipped }) => skipped)).toEqual([undefined, 2, 3, undefined]);
+  expect(valuesIn(pages)).toEqual(['v0', 'v3', 'v3', 'v3']);
 });
 
 test('each step of a search is bounded, and unread responses are', async () => {

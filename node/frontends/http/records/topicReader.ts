@@ -7,9 +7,10 @@ import { WalrusError, isWalrusError } from '../../../../base/errors.ts';
 import { inTurns } from '../../../../base/scheduling/sliced.ts';
 import { KIB, MIB, offset } from '../../../../base/units.ts';
 import type { Offset } from '../../../../base/units.ts';
-import type { FetchResult } from '../../../../protocol/client/fetch.ts';
+import type { FetchPartition, FetchResult } from '../../../../protocol/client/fetch.ts';
 import type { Page } from '../../../../protocol/http/records.ts';
 import { invalid } from '../../../../protocol/http/schema.ts';
+import { UnstableScan } from '../../../../protocol/unstableScan.ts';
 import type { PartitionOffsets } from '../../../services/partitionOffsets.ts';
 import type { Call } from '../call.ts';
 import { partitionsOf } from '../names.ts';
@@ -17,7 +18,7 @@ import { formatCursor, parseCursor } from './cursor.ts';
 import type { Cursor } from './cursor.ts';
 import { PageBuilder } from './pageBuilder.ts';
 import type { Selection } from './pageBuilder.ts';
-import { resolve } from './position.ts';
+import { isOffset, resolve } from './position.ts';
 
 const FETCH_BYTES = MIB;
 const PARTITION_BYTES_MIN = 64 * KIB;
@@ -43,6 +44,12 @@ interface Round {
   failure: WalrusError | null;
 }
 
+/** A partition in which an open transaction holds the reader back. */
+interface HeldPartition {
+  readonly stableOffset: Offset;
+  readonly highWatermark: Offset;
+}
+
 export class TopicReader {
   readonly #call: Call;
   readonly #request: ReadRequest;
@@ -52,6 +59,10 @@ export class TopicReader {
   readonly #end: Cursor | null;
   /** Where it has begun, for the first page, if there are earlier offsets. */
   #previous: string | undefined;
+  /** How many offsets were deleted unread since the last page. */
+  #skippedCount = 0;
+  /** As of the last fetch, by index in the cursor. */
+  readonly #held = new Map<number, HeldPartition>();
 
   private constructor(call: Call, request: ReadRequest, cursor: Cursor) {
     this.#call = call;
@@ -79,6 +90,7 @@ export class TopicReader {
           const lookup = fetch.offsets(principal, { topic, partition: each });
           const first = await resolve(lookup, from, reader.#endAt(at));
           start.offsets[at] = first;
+          if (isOffset(from) && first > Number(from)) reader.#skippedCount += first - Number(from);
           return first > (found.partitions[each]?.logStartOffset ?? 0);
         }),
       ),
@@ -119,7 +131,29 @@ export class TopicReader {
     const { records, cursor, scanned, remaining } = page;
     const previous = this.#previous;
     this.#previous = undefined;
-    return { records, cursor, previous, scanned, remaining };
+    const skipped = this.#skippedCount === 0 ? undefined : this.#skippedCount;
+    this.#skippedCount = 0;
+    return { records, cursor, previous, scanned, skipped, remaining };
+  }
+
+  /** Counts the offsets that follow the last page up to a committed record behind an open transaction. */
+  async countHeldBack(): Promise<number> {
+    if (this.#held.size === 0) return 0;
+    const held = [...this.#held].map(([at, { stableOffset, highWatermark }]) => ({
+      at,
+      from: stableOffset,
+      scan: new UnstableScan(stableOffset, highWatermark),
+    }));
+    const starts = held.map(({ at, from }) => this.#fetchPartition(at, from));
+    await this.#call.read(this.#request.topic, () =>
+      this.#withResults(starts, { isCommitted: false }, (results) => {
+        for (const [index, { scan }] of held.entries()) scan.add(results[index]);
+      }),
+    );
+    return held.reduce((sum, { at, from, scan }) => {
+      const to = offset(Math.min(scan.end, this.#endAt(at) ?? Infinity));
+      return sum + this.#offsetsAt(at).count(from, to);
+    }, 0);
   }
 
   async #page(): Promise<Page> {
@@ -154,24 +188,39 @@ export class TopicReader {
       throw invalid(FOREIGN_CURSOR);
     }
     for (const [at, each] of partitions.entries()) {
-      offsets[at] = Math.max(offsets[at] ?? 0, found.partitions[each]?.logStartOffset ?? 0);
+      const from = offsets[at] ?? 0;
+      const start = Math.max(from, found.partitions[each]?.logStartOffset ?? 0);
+      this.#skippedCount += Math.max(0, Math.min(start, this.#endAt(at) ?? Infinity) - from);
+      offsets[at] = start;
     }
   }
 
   async #fetch(page: PageBuilder): Promise<Round> {
-    const { services, principal, budget } = this.#call;
-    const { offsets, turn, partition } = this.#cursor;
+    const { offsets, turn } = this.#cursor;
+    this.#held.clear();
     const order = offsets
       .map((_, at) => (at + turn) % offsets.length)
       .filter((at) => (offsets[at] ?? 0) < (this.#endAt(at) ?? Infinity));
     if (order.length === 0) return { scanned: 0, remaining: 0, failure: null };
-    const maxBytes = Math.max(PARTITION_BYTES_MIN, Math.ceil(FETCH_BYTES / order.length));
-    const partitions = order.map((at) => ({
-      topic: this.#request.topic,
-      partition: partition ?? at,
-      offset: offset(offsets[at] ?? 0),
-      maxBytes,
-    }));
+    const starts = order.map((at) => this.#fetchPartition(at, offset(offsets[at] ?? 0)));
+    return await this.#withResults(starts, { isCommitted: true }, (results) =>
+      this.#collect(page, order, results),
+    );
+  }
+
+  #fetchPartition(at: number, from: Offset): FetchPartition {
+    return { topic: this.#request.topic, partition: this.#cursor.partition ?? at, offset: from };
+  }
+
+  /** Fetches once. The results are valid only until `use` has ended. */
+  async #withResults<Result>(
+    starts: readonly FetchPartition[],
+    { isCommitted }: { readonly isCommitted: boolean },
+    use: (results: readonly FetchResult[]) => Result | Promise<Result>,
+  ): Promise<Result> {
+    const { services, principal, budget } = this.#call;
+    const maxBytes = Math.max(PARTITION_BYTES_MIN, Math.ceil(FETCH_BYTES / starts.length));
+    const partitions = starts.map((each) => ({ ...each, maxBytes }));
     const reservation = budget.reservation();
     try {
       const results = await services.fetch.each(
@@ -181,7 +230,7 @@ export class TopicReader {
           maxWaitMs: 0,
           minBytes: 1,
           maxBytes: FETCH_BYTES,
-          isCommitted: true,
+          isCommitted,
           needsConfirmedEnd: true,
         },
         reservation,
@@ -191,7 +240,7 @@ export class TopicReader {
         results.reduce((sum, each) => sum + sizeOf(each), 0),
       );
       this.#call.checkOpen();
-      return await this.#collect(page, order, results);
+      return await use(results);
     } finally {
       reservation.end();
       reservation.buffers.release();
@@ -231,10 +280,10 @@ export class TopicReader {
       if (next > from) cursor.turn = (at + 1) % cursor.offsets.length;
       const offsets = this.#offsetsAt(at);
       round.scanned += offsets.count(offset(from), offset(next));
-      round.remaining += offsets.count(
-        offset(next),
-        offset(Math.min(to, result.stableOffset ?? result.committedOffset)),
-      );
+      const { committedOffset: highWatermark, stableOffset = highWatermark } = result;
+      round.remaining += offsets.count(offset(next), offset(Math.min(to, stableOffset)));
+      if (stableOffset < Math.min(to, highWatermark))
+        this.#held.set(at, { stableOffset, highWatermark });
     }
     return round;
   }

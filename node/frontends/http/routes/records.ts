@@ -72,7 +72,9 @@ export const RECORD_ROUTES = {
     handle: async (call, params) => {
       const { waitMs = 0 } = params;
       if (waitMs > 0) call.countAs('waiting');
-      return await (await TopicReader.open(call, params)).next(waitMs);
+      const reader = await TopicReader.open(call, params);
+      const page = await reader.next(waitMs);
+      return page.remaining > 0 ? page : { ...page, remaining: await reader.countHeldBack() };
     },
   }),
   tailRecords: streamRoute({
