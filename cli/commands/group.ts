@@ -13,8 +13,6 @@ import { argumentOf, isGiven, textOf } from '../command.ts';
 import { memberRows } from '../output/groupMembers.ts';
 import { UsageError } from '../parsing/usageError.ts';
 import { POSITIONS, startPosition, withDateHint } from '../parsing/values.ts';
-import { YES_FLAG, confirmEffects } from '../destructive/confirm.ts';
-import { groupDeletionEffects, memberEffects } from '../destructive/effects.ts';
 
 /** How many partitions without a position are named. */
 const NAMED_MAX = 10;
@@ -144,7 +142,11 @@ function showPositions(context: CommandContext, positions: readonly CommittedOff
 }
 
 const MOVE_NOTE =
-  "Unlike `kafka-consumer-groups`, this applies immediately unless you pass `--dry-run`. Stop the group's consumers first, or their next commit overwrites the change.";
+  'Unlike `kafka-consumer-groups`, this applies immediately unless you pass `--dry-run`. It fails while the group has members.';
+/** Scripts of earlier releases pass it. */
+const YES_FLAG = {
+  yes: { kind: 'switch', description: 'Not needed: this command asks no question.' },
+} as const;
 const MOVE_FLAGS = {
   'dry-run': { kind: 'switch', description: 'Shows the new offsets without committing them.' },
   ...YES_FLAG,
@@ -211,11 +213,6 @@ async function move(
   const dryRun = isGiven(context, 'dry-run');
   const to = startPosition(position, Date.now());
   const group = argumentOf(context, 0);
-  if (!dryRun) {
-    await confirmEffects(context, 'Change its offsets', (admin) =>
-      memberEffects(admin, group, 'running consumers ignore new offsets, and overwrite them'),
-    );
-  }
   const { admin } = await context.client();
   try {
     showPositions(context, await admin.resetGroupOffsets(group, { ...place, to, dryRun }));
@@ -230,22 +227,18 @@ export const groupDelete: CommandBody = {
   flags: {
     'if-empty': {
       kind: 'switch',
-      description: 'Fails unless the coordinator confirms that the group has no members.',
+      description: 'Not needed: only a group without members is deleted.',
     },
     ...YES_FLAG,
   },
   notes: [
-    'Unlike `kafka-consumer-groups`, this also deletes the offsets of a group with members, which then skip or reread records after a restart. Use `--if-empty` in scripts.',
+    'Fails if the group has members or is a queue, and while its coordinator is unavailable.',
     'A consumer that assigns partitions itself is not a member, so nothing detects it.',
   ],
   async run(context) {
     const group = argumentOf(context, 0);
     const client = await context.client();
-    if (isGiven(context, 'if-empty')) await client.admin.deleteEmptyGroup(group);
-    else {
-      await confirmEffects(context, 'Delete it', (admin) => groupDeletionEffects(admin, group));
-      await client.admin.deleteGroup(group);
-    }
+    await client.admin.deleteGroup(group);
     context.output.result({ group, isDeleted: true }, `deleted group ${quoted(group)}`);
     return undefined;
   },

@@ -1,6 +1,5 @@
 /** Finds the side effects of destructive commands, for confirm.ts. */
 import { queueProgressEffects } from '../../base/cluster/sideEffects.ts';
-import { isWalrusError } from '../../base/errors.ts';
 import { counted } from '../../base/text/counted.ts';
 import { quoted } from '../../base/text/quoting.ts';
 import type { Admin } from '../../client/index.ts';
@@ -21,19 +20,6 @@ export async function memberEffects(
       ? 'may have members (its coordinator did not say)'
       : `has ${counted(members.length, 'member')}`;
   return [`group ${quoted(group)} ${state}: ${consequence}`];
-}
-
-/** Groups and queues share their names, so `group delete` also erases a queue's progress. */
-export async function groupDeletionEffects(admin: Admin, group: string): Promise<string[]> {
-  const queues = await admin.listQueues().catch((error: unknown): readonly string[] => {
-    if (isWalrusError(error, 'FEATURE_UNAVAILABLE')) return [];
-    throw error;
-  });
-  if (queues.includes(group))
-    return [`${quoted(group)} is a queue: without its progress, workers repeat or skip jobs`];
-  const consequence =
-    'without committed offsets, consumers skip or reread records after a restart or rebalance';
-  return await memberEffects(admin, group, consequence);
 }
 
 /** Besides its progress, a deleted queue loses its backlog. */

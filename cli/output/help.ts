@@ -60,7 +60,6 @@ On a terminal they then ask, and exit with 1 unless you answer \`y\` within five
 
 | command | warns of |
 |---|---|
-| \`group delete\`, \`group reset-offsets\`, \`group set-offsets\` | members of the group |
 | \`topic delete\` | queues, and groups with members or unread records |
 | \`topic delete-records\` | groups and queues that have not read those records |
 | \`topic alter\` that lowers the retention or turns on compaction | groups and queues that may lose unread records; with \`--defaults\`, existing topics |

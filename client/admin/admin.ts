@@ -247,31 +247,27 @@ export class Admin {
   }
 
   /**
-   * Resets a group's committed offsets for a partition, a topic or all its topics. Stop its
-   * consumers first, or their next commit overwrites the change.
+   * Resets a group's committed offsets for a partition, a topic or all its topics.
    * @returns the new offsets.
    * @throws {WalrusError} GROUP_NOT_FOUND without a topic, TOPIC_NOT_FOUND, PARTITION_NOT_FOUND,
-   *   OFFSET_OUT_OF_RANGE.
+   *   OFFSET_OUT_OF_RANGE; INVALID_CONFIG if the group has members.
    */
   resetGroupOffsets(group: string, reset: OffsetReset): Promise<readonly Position[]> {
     return this.#groups.resetGroupOffsets(group, reset);
   }
 
   /**
-   * Deletes a group's committed offsets, even if it has members: see {@link deleteEmptyGroup}.
-   * @throws {WalrusError} GROUP_NOT_FOUND
+   * Deletes a consumer group, once its coordinator confirms that it has no members.
+   * @throws {WalrusError} GROUP_NOT_FOUND; INVALID_CONFIG if it has members or is a queue;
+   *   FEATURE_UNAVAILABLE on nodes before release 0.6.0.
    */
   deleteGroup(group: string): Promise<void> {
     return this.#groups.deleteGroup(group);
   }
 
-  /**
-   * Deletes a consumer group only if its coordinator confirms that it has no members.
-   * @throws {WalrusError} GROUP_NOT_FOUND; INVALID_CONFIG if it has members or is a queue;
-   *   FEATURE_UNAVAILABLE on nodes before release 0.6.0.
-   */
+  /** The same as {@link deleteGroup}. */
   deleteEmptyGroup(group: string): Promise<void> {
-    return this.#groups.deleteEmptyGroup(group);
+    return this.deleteGroup(group);
   }
 
   /** Lists the queues, including the share groups of Kafka clients. */

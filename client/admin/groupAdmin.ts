@@ -1,11 +1,14 @@
 /** Admin calls for consumer groups and their committed offsets. `Admin` documents them. */
-import { isWalrusError } from '../../base/errors.ts';
+import { WalrusError, isWalrusError } from '../../base/errors.ts';
+import { sleep } from '../../base/system/clock.ts';
+import { quoted } from '../../base/text/quoting.ts';
 import { APIS } from '../../protocol/client/apis.ts';
 import { inVersion } from '../../protocol/client/codec.ts';
 import type { GroupMember, PositionLag } from '../../protocol/client/describeGroup.ts';
 import type { Position } from '../../protocol/client/fetchPositions.ts';
 import type { TopicConsumer } from '../../protocol/client/listConsumers.ts';
 import { SHARED_GROUP, checkGroupName, checkTopicName } from '../../protocol/topicName.ts';
+import { backOffMs } from '../world.ts';
 import { OffsetResetter } from './offsetReset.ts';
 import type { OffsetReset } from './offsetReset.ts';
 import type { AdminRequests } from './adminRequests.ts';
@@ -71,18 +74,44 @@ export class GroupAdmin {
 
   async resetGroupOffsets(group: string, reset: OffsetReset): Promise<readonly Position[]> {
     checkGroupName(group);
-    return await new OffsetResetter(this.#requests, group, this.#requests.timeoutMs).reset(reset);
+    const resetter = new OffsetResetter(this.#requests, group, this.#requests.timeoutMs);
+    return await resetter.reset(reset, () => this.#checkEmpty(group));
   }
 
-  async deleteEmptyGroup(group: string): Promise<void> {
-    checkGroupName(group);
-    await this.#requests
-      .delete(APIS.DeleteEmptyGroup, { group }, 'GROUP_NOT_FOUND')
-      .catch(explainVersion);
+  /** To a node, a reset is a commit: it rejects one only in topics that members are reading. */
+  async #checkEmpty(group: string): Promise<void> {
+    const { world, timeoutMs } = this.#requests;
+    const untilMs = world.clock.monotonicMs() + timeoutMs;
+    for (let attempts = 1; ; attempts += 1) {
+      const members = await this.#findMembers(group);
+      if (members?.length === 0) return;
+      if (members !== undefined) {
+        const message = `Group ${quoted(group)} has members: stop its consumers first`;
+        throw new WalrusError('INVALID_CONFIG', message, { details: { problem: 'NOT_EMPTY' } });
+      }
+      if (world.clock.monotonicMs() >= untilMs) {
+        const message = `Cannot tell whether group ${quoted(group)} has members: its coordinator is unavailable`;
+        throw new WalrusError('NOT_LEADER', message);
+      }
+      await sleep(world.clock, backOffMs(world, attempts));
+    }
+  }
+
+  /** @returns undefined while the coordinator does not respond. */
+  async #findMembers(group: string): Promise<readonly GroupMember[] | undefined> {
+    try {
+      return (await this.#requests.call(APIS.DescribeGroup, { group })).members;
+    } catch (error) {
+      // Release 0.1.0 has neither this request nor members.
+      if (!isWalrusError(error, 'GROUP_NOT_FOUND', 'UNSUPPORTED_VERSION')) throw error;
+      return [];
+    }
   }
 
   async deleteGroup(group: string): Promise<void> {
     checkGroupName(group);
-    await this.#requests.delete(APIS.DeleteGroup, { group }, 'GROUP_NOT_FOUND');
+    await this.#requests
+      .delete(APIS.DeleteEmptyGroup, { group }, 'GROUP_NOT_FOUND')
+      .catch(explainVersion);
   }
 }

@@ -58,14 +58,16 @@ export class OffsetResetter {
 
   /**
    * Sets all offsets of a topic, or none.
+   * @param check - Throws to keep the offsets. A dry run does not call it.
    * @returns the new ones.
    */
-  async reset(options: OffsetReset): Promise<readonly Position[]> {
+  async reset(options: OffsetReset, check?: () => Promise<void>): Promise<readonly Position[]> {
     const { topic, partition, to, dryRun = false } = checkOptions(MOVE, options);
     const at = startPosition('option "to" of resetGroupOffsets()', to);
     if (topic === undefined && partition !== undefined) {
       throw new WalrusError('INVALID_CONFIG', `Name the topic of partition ${partition}, too`);
     }
+    if (!dryRun) await check?.();
     const moved: Position[] = [];
     for (const name of topic === undefined ? await this.#topics() : [topic]) {
       moved.push(...(await this.#moveTopic(name, partition, { to: at, dryRun })));

@@ -202,6 +202,7 @@ export class FakeCluster {
       return { stableOffset: endOffset, highWatermark: endOffset };
     }
     if (call.name === 'CommitPositions') return this.#commit(call.request);
+    if (call.name === 'DescribeGroup') return { positions: [], members: [] };
     if (call.name !== 'FetchPositions') {
       return new WalrusError('UNKNOWN_COMMAND', `The fake does not serve ${call.name}`);
     }

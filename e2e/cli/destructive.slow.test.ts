@@ -43,7 +43,7 @@ async function fill(topic: string): Promise<void> {
   for (const value of ['a', 'b', 'c']) await run(`put ${topic} ${value}`);
 }
 
-test('a live group keeps its offsets unless the user or a script insists', async () => {
+test('a live group keeps its offsets, whatever the user or a script says', async () => {
   await fill('orders');
   await expectUnasked('group set-offsets billing orders 3');
   const member = await client.subscribe({
@@ -57,24 +57,22 @@ test('a live group keeps its offsets unless the user or a script insists', async
     LIMIT_MS,
     async () => (await describe()).members?.[0]?.reads.length === 1,
   );
-  await expectDeclined('group delete billing', 'has 1 member');
-  await expectDeclined('group reset-offsets billing --to earliest', 'overwrite');
   await expectDeclined('topic delete orders', 'group billing has 1 member');
-  expect(await run('group delete billing --if-empty --yes')).toMatchObject({
-    code: 2,
-    err: expect.stringContaining('has members'),
-  });
-  expect((await describe()).offsets).toMatchObject([{ offset: 3 }]);
-  for (const [flags, answer] of [[''], ['', ' Yes'], [' --yes', 'no'], [' --json', 'no']]) {
-    expect(await run(`group delete billing${flags}`, answer)).toMatchObject({
-      code: 0,
-      err: expect.stringContaining('has 1 member'),
+  for (const line of [
+    'delete billing',
+    'delete billing --if-empty --yes',
+    'reset-offsets billing --to earliest --yes',
+    'set-offsets billing orders 1',
+  ]) {
+    expect(await run(`group ${line}`)).toMatchObject({
+      code: 2,
+      err: expect.stringContaining('has members'),
     });
-    expect((await describe()).offsets).toEqual([]);
-    await run('group set-offsets billing orders 3');
   }
+  expect((await run('group reset-offsets billing --to earliest --dry-run')).code).toBe(0);
+  expect((await describe()).offsets).toMatchObject([{ offset: 3 }]);
   await member.close();
-  await expectUnasked('group delete billing --if-empty');
+  await expectUnasked('group delete billing');
   expect((await run('group delete billing --if-empty')).code).toBe(3);
   expect((await run('group delete billing', 'no')).code).toBe(3);
   await expectUnasked('topic delete orders');
@@ -105,13 +103,15 @@ test('only changes that reach unread records need confirmation', async () => {
     await expectDeclined(`topic alter events ${change}`, 'slow may lose');
 });
 
-test('a queue with work needs confirmation, also when it is named as a group', async () => {
+test('a queue with work needs confirmation, and cannot be deleted as a group', async () => {
   await fill('jobs');
   await expectUnasked('queue reset workers jobs --to earliest');
   await expectDeclined('queue delete workers', '3 unfinished records');
   await expectDeclined('topic delete-records jobs --before 1', 'queue workers');
-  await expectDeclined('group delete workers', 'is a queue');
-  expect((await run('group delete workers --if-empty')).code).toBe(2);
+  expect(await run('group delete workers')).toMatchObject({
+    code: 2,
+    err: expect.stringContaining('is a queue'),
+  });
   const queue = await client.queue({ topic: 'jobs', group: 'workers' });
   const running = queue.run((job) => job.reject('Hopeless.'));
   await waitFor(

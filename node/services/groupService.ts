@@ -201,13 +201,8 @@ export class GroupService extends Service {
     );
   }
 
-  /** Deletes a group. If it has members, only its committed offsets are deleted. */
-  async delete(principal: Principal, group: string): Promise<void> {
-    await this.#deletion(principal, group)(() => this.backend.committed.delete(group));
-  }
-
   /** Deletes a consumer group from any node, once its coordinator confirms that it is empty. */
-  async deleteIfEmpty(principal: Principal, group: string): Promise<void> {
+  async delete(principal: Principal, group: string): Promise<void> {
     const { committed, describedMembers } = this.backend;
     const audited = this.#deletion(principal, group);
     await audited(() => committed.delete(group, () => describedMembers.checkEmpty(group)));

@@ -57,12 +57,14 @@ export class MemberService extends Service {
     await this.backend.membership.leave(group, memberId);
   }
 
-  /** Commits all offsets or none, without membership. */
+  /** Commits all offsets or none, without membership, in topics that no member reads. */
   async commit(
     principal: Principal,
     request: CommitPositionsRequest,
   ): Promise<CommitPositionsResponse> {
     this.guard.authorize(principal, 'CommitPositions', toConsume(request.group, request.positions));
+    const topics = new Set(request.positions.map(({ topic }) => topic));
+    await this.backend.describedMembers.checkUnread(request.group, topics);
     return await this.backend.committed.commit(request);
   }
 

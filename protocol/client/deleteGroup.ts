@@ -1,4 +1,4 @@
-/** DeleteGroup and DeleteEmptyGroup: delete the committed offsets of a group. */
+/** DeleteGroup and DeleteEmptyGroup: delete a group without members. */
 import { struct } from '../../base/binary/fields.ts';
 import { GROUP_NAME, NO_FIELDS, apiOf } from './codec.ts';
 
@@ -9,7 +9,7 @@ export const deleteGroup = apiOf({
   response: NO_FIELDS,
 });
 
-/** A request of its own, so that a node which cannot check the condition rejects it. */
+/** The same. Up to release 0.9.0, only this request checks for members, so clients send it. */
 export const deleteEmptyGroup = apiOf({
   apiKey: 87,
   name: 'DeleteEmptyGroup',

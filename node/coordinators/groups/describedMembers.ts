@@ -61,6 +61,20 @@ export class DescribedMembers {
     if (members.length > 0) throw notEmpty(group, 'has members: stop its consumers first');
     if (metadata.groupMembers.has(group)) throw membersUnknown(group);
   }
+
+  /**
+   * Resolves only if no member reads any of these topics. It would ignore an offset that somebody
+   * else commits there, and either overwrite it or skip to it after a rebalance.
+   * @throws {WalrusError} As `checkEmpty`.
+   */
+  async checkUnread(group: string, topics: ReadonlySet<string>): Promise<void> {
+    if (!this.#router.metadata.groupMembers.has(group)) return;
+    const members = await this.of(group);
+    if (members === undefined) throw membersUnknown(group);
+    const read = members.flatMap(({ reads }) => reads).find(({ topic }) => topics.has(topic));
+    if (read !== undefined)
+      throw notEmpty(group, `has members that read ${read.topic}: stop its consumers first`);
+  }
 }
 
 function notEmpty(group: string, why: string): WalrusError {

@@ -130,7 +130,7 @@ const HANDLERS: Handlers = {
   TopClients: (_request, { services, principal }) => services.clients.top(principal),
   DeleteGroup: ({ group }, { services, principal }) => services.groups.delete(principal, group),
   DeleteEmptyGroup: ({ group }, { services, principal }) =>
-    services.groups.deleteIfEmpty(principal, group),
+    services.groups.delete(principal, group),
 
   Receive: (request, { services, principal, reservation }) =>
     services.queues.receive(principal, request, reservation),
