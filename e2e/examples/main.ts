@@ -107,6 +107,7 @@ async function main(folder: string): Promise<void> {
   await shell('cd library && npm test -- --maxWorkers=2');
   await shell('cd kafkajs && npm test -- --maxWorkers=2');
   await shell('cd spool && npm test');
+  await shell('cd exactly-once && npm test');
   await shell('python3 -m venv venv && venv/bin/pip install -q -r python/requirements.txt');
   await shell('cd python && walrus dev --nodes 1 --topic readings:3 -- pytest -q');
   for (const runtime of ['bun --no-install', 'deno run --allow-all'])
