@@ -237,17 +237,18 @@ export class Client {
   }
 
   /**
-   * Waits for jobs and transactions, flushes the producers, commits offsets and closes the
-   * connections. If any record failed, no offsets are committed. The record or batch that a loop
-   * was processing is never committed, because an exception may have ended that loop.
+   * Waits for jobs, for the current record of each subscription and for transactions. Then flushes
+   * the producers, commits the records that are done, and closes the connections. If any record
+   * failed, no offsets are committed. A subscription's loop must not await it.
    * @throws {WalrusError} Why records were not stored (`details.failedRecords` is their number), or
    *   offsets not committed.
    */
   async close(options: CloseOptions = {}): Promise<void> {
     const timeoutMs = timeoutMsOf(options);
     if (this.#isOver) return;
-    // Running jobs may still need the client.
-    this.#closing ??= this.#queues.size === 0 ? this.#close() : this.#closeAfterJobs();
+    // Running handlers may still need the client.
+    const hasHandlers = this.#queues.size + this.#subscriptions.length > 0;
+    this.#closing ??= hasHandlers ? this.#closeAfterHandlers() : this.#close();
     const timer = timeoutMs === Infinity ? null : this.#limitCloseTime(timeoutMs);
     await this.#closing.finally(() => timer?.cancel());
   }
@@ -259,7 +260,7 @@ export class Client {
 
   /** Reduces the time for what still has to be done. */
   #limitCloseTime(timeoutMs: number): Timer {
-    if (this.#isClosed) this.#closeProducers({ timeoutMs }); // otherwise jobs are using them
+    if (this.#isClosed) this.#closeProducers({ timeoutMs }); // otherwise handlers are using them
     return this.#context.world.clock.setTimer(timeoutMs + LATE_MS, () => {
       this.#overdueMs = timeoutMs;
       this.abort();
@@ -274,10 +275,21 @@ export class Client {
     }
   }
 
-  async #closeAfterJobs(): Promise<void> {
-    await untilClosed([...this.#queues].map((queue) => queue.close())).finally(() => this.#close());
+  get #subscriptions(): Subscription<unknown, unknown>[] {
+    return [...this.#consumers].filter((each) => each instanceof Subscription);
+  }
+
+  async #closeAfterHandlers(): Promise<void> {
+    const running = this.#queues.size > 0 ? 'Jobs' : 'Handlers';
+    await untilClosed([
+      ...[...this.#queues].map((queue) => queue.close()),
+      ...this.#subscriptions.map((each) => Subscription.drain(each)),
+    ]).finally(() => this.#close());
     if (this.#overdueMs !== null)
-      throw new WalrusError('TIMED_OUT', `Jobs were still running after ${this.#overdueMs} ms`);
+      throw new WalrusError(
+        'TIMED_OUT',
+        `${running} were still running after ${this.#overdueMs} ms`,
+      );
   }
 
   async #close(): Promise<void> {

@@ -69,6 +69,8 @@ describe('a consumer', () => {
       { partition: 0, offset: 0 },
       { partition: 1, offset: 10 },
     ]);
+    consumer.stop();
+    await fake.until(readValues(consumer, 1));
     await fake.until(consumer.close());
     expect(fake.positions.get('t/1')?.offset).toBe(options.group === undefined ? undefined : 10);
   });

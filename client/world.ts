@@ -24,8 +24,8 @@ export interface ClientWorld {
   readonly loadEncoder?: (codec: Codec) => Encoder;
   /** Needed for a token in a file. */
   readonly readText?: (file: string) => Promise<string>;
-  /** Logs a failure that the application has no callback for. */
-  readonly warn?: (message: string, error: unknown) => void;
+  /** Logs a problem that the application has no callback for. */
+  readonly warn?: (message: string, error?: unknown) => void;
   readonly tracer?: Tracer;
 }
 

@@ -24,6 +24,8 @@ import { REGISTRY_FLAGS, checkNeeded } from '../schemas/registryFlags.ts';
 
 const COMMIT_INTERVAL_MS = 1000;
 const TRANSACTIONS_WAIT_MS_MAX = 500;
+/** After this long without a record, a read to the end says whether it may wait for a transaction. */
+const HELD_CHECK_MS = 2000;
 const HELD_BACK =
   'walrus: an open transaction may hold back newer records; see `walrus transaction list`, or use --read-uncommitted';
 const POSITION_LOST =
@@ -64,7 +66,7 @@ export const consume: CommandBody = {
       kind: 'text',
       value: 'NAME',
       description:
-        "Resumes from this group's committed offsets, and commits new ones. `--from` applies only to partitions without one.",
+        "Resumes from this group's committed offsets, and commits new ones. `--from` applies only if it has none in the topic.",
     },
     subscribe: {
       alias: 'share',
@@ -114,7 +116,7 @@ export const consume: CommandBody = {
     ...REGISTRY_FLAGS,
   },
   notes: [
-    'With `--follow`, Ctrl-C exits with 0.',
+    'Without `--follow`, it reads every record that was committed when it started, and waits if one follows an open transaction. With `--follow`, Ctrl-C exits with 0.',
     '`--decode` stops at a record that it cannot decode, and names its offset. Integers beyond 2^53, decimals and times become strings, and bytes base64. A value of an Avro union is written as `{"BRANCH": value}` where it could belong to another branch, and a Protobuf message has `"@type"` unless it is the first of its file. `produce --encode` accepts all of these.',
     'Times are ISO 8601: 2026-01-31 or 2026-01-31T12:00:05+09:00. The default zone is UTC on every machine, as in `--format json`.',
   ],
@@ -150,21 +152,41 @@ async function writeRecords(context: CommandContext): Promise<number> {
   const consumer = await unlessAborted(opening, signal);
   if (consumer === null) return EXIT.interrupted;
   signal.addEventListener('abort', () => {
-    if ('stop' in consumer) consumer.stop();
-    else consumer.abort();
+    consumer.stop();
   });
   const consumption = new Consumption(context, consumer, format);
   const stopNoting = noteReadStalls(context.output, () => consumer.retryCause);
-  const isWhole = await runToEnd(context, consumption).finally(stopNoting);
   const isEndless = isGiven(context, 'follow') || isGiven(context, 'subscribe');
-  if (isWhole && !isEndless && !signal.aborted) await noteOpenTransactions(context);
+  const stopWatching = isEndless ? undefined : watchTransactions(context, consumption);
+  const isWhole = await runToEnd(context, consumption).finally(() => {
+    stopNoting();
+    stopWatching?.();
+  });
+  if (isWhole && !isEndless && !signal.aborted && !isGiven(context, 'max-messages'))
+    await noteOpenTransactions(context);
   const isDone = isWhole && (!signal.aborted || isEndless);
   return isDone ? EXIT.ok : EXIT.interrupted;
 }
 
-/** Otherwise, the records after an open transaction would seem to be lost. */
+/**
+ * Explains the first long pause, which may be a wait for a transaction that committed records follow.
+ * @returns a function that stops watching.
+ */
+function watchTransactions(context: CommandContext, consumption: Consumption): () => void {
+  let lastCount = 0;
+  const timer = setInterval(() => {
+    if (consumption.recordsCount === lastCount && !consumption.isWriting) {
+      clearInterval(timer);
+      void noteOpenTransactions(context);
+    }
+    lastCount = consumption.recordsCount;
+  }, HELD_CHECK_MS).unref();
+  return () => clearInterval(timer);
+}
+
+/** Otherwise, the records of an open transaction would seem to be lost. */
 async function noteOpenTransactions(context: CommandContext): Promise<void> {
-  if (isGiven(context, 'read-uncommitted') || isGiven(context, 'max-messages')) return;
+  if (isGiven(context, 'read-uncommitted')) return;
   const { admin } = await context.client();
   // The records are written, so a missing ACL or metadata leader is no reason to fail or to wait.
   const listing = admin.listTransactions().catch(() => []);
@@ -242,6 +264,7 @@ class Consumption {
   readonly #format: Format;
   readonly #output: Output;
   readonly #hasGroup: boolean;
+  readonly #isMember: boolean;
   readonly #topic: string;
   readonly #progress: ProgressLine;
   readonly #written = new Map<number, TopicPosition>();
@@ -258,6 +281,7 @@ class Consumption {
     this.#output = context.output;
     this.#topic = argumentOf(context, 0);
     this.#hasGroup = isGiven(context, 'group');
+    this.#isMember = isGiven(context, 'subscribe');
     this.#left = integerOf(context, 'max-messages') ?? Infinity;
     const isQuiet = context.output.isJson || process.stdout.isTTY;
     this.#progress = new ProgressLine(isQuiet, (seconds) =>
@@ -280,7 +304,7 @@ class Consumption {
     try {
       if (this.#left > 0) await this.#writeAll();
       await this.#commit(0);
-      if ('stop' in this.#consumer) await this.#consumer.close(); // others continue at once
+      if (this.#isMember) await this.#consumer.close(); // others continue at once
     } catch (error) {
       // Commit what is written, so that it is not repeated if the next run ends at the same record.
       if (isWalrusError(error) && !error.retriable) await this.#commit(0).catch(() => undefined);

@@ -9,7 +9,7 @@ import { DATA_DIR_FLAG, dataDirOf } from '../parsing/dataDirFlag.ts';
 import { EXIT } from '../output/output.ts';
 import { NULL_MARKER_FLAG, checkFormat, formatterOf } from '../output/recordFormat.ts';
 
-const READER: BatchReader = { sinceMs: -Infinity, onUnreadable: () => undefined };
+const READER: BatchReader = { onUnreadable: () => undefined };
 
 export const dump: CommandBody = {
   args: [

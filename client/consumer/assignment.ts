@@ -18,17 +18,17 @@ import { progressOf } from '../transaction/input.ts';
 import type { StagedPosition } from '../transaction/input.ts';
 import { backOffMs } from '../world.ts';
 import { GroupMember } from './groupMember.ts';
-import { committedOffsets, isStaged, startOf } from './lookups.ts';
+import { committedOffsets, findCommittedTopics, isStaged, startOf } from './lookups.ts';
 import { MemberCommits } from './memberCommits.ts';
 import { keyOf } from './readPartition.ts';
 import { Reading } from './reading.ts';
-import type { Cursor, NewCursor } from './reading.ts';
+import type { Cursor, NewCursor } from './cursor.ts';
 import { RebalanceListener } from './rebalanceListener.ts';
 import type { SubscriptionSettings } from './subscriptionOptions.ts';
 
 /**
- * How long a partition that goes to another member waits for the program to finish its records.
- * After that, the other member gets these, too.
+ * How long a rebalance or a closing client waits for the program to finish its records. After
+ * that, the next owner gets these, too.
  */
 const HAND_OVER_MS_MAX = 30_000;
 
@@ -39,7 +39,7 @@ export class Assignment {
   readonly #options: SubscriptionSettings;
   readonly #listener: RebalanceListener;
   readonly #member: GroupMember;
-  /** How many partitions each topic had at first, and has now. */
+  /** How many partitions each topic has now, and to how many of them the option `from` applies. */
   readonly #counts = new Map<string, { readonly first: number; now: number }>();
   /** Ends the watches for new partitions. */
   readonly #unwatch: (() => void)[] = [];
@@ -65,16 +65,18 @@ export class Assignment {
   }
 
   async begin(): Promise<void> {
-    const { metadata, world } = this.#context;
-    for (const topic of this.#options.topics) {
-      const { length: first } = (await metadata.refresh(topic)).partitions;
-      this.#counts.set(topic, { first, now: first });
+    const { metadata, world, pool } = this.#context;
+    const { topics, group, from, requestTimeoutMs } = this.#options;
+    // Before joining, so that the first commits of members that start together do not count.
+    const committed =
+      from.type === 'earliest' ? null : await findCommittedTopics(pool, group, requestTimeoutMs);
+    for (const topic of topics) {
+      const { length: now } = (await metadata.refresh(topic)).partitions;
+      this.#counts.set(topic, { first: committed?.has(topic) === true ? 0 : now, now });
       this.#unwatch.push(metadata.watchPartitions(topic, (count) => this.#counted(topic, count)));
     }
     this.#isJoining = true;
-    await this.#join(world.clock.monotonicMs() + this.#options.requestTimeoutMs).catch(
-      explainVersion,
-    );
+    await this.#join(world.clock.monotonicMs() + requestTimeoutMs).catch(explainVersion);
     this.#isJoining = false;
     if (this.#mustJoin) this.#joinSoon();
     if (this.#isAutomatic) this.commits.commitRegularly(this.reading);
@@ -97,7 +99,7 @@ export class Assignment {
   async stage(claim: Claim): Promise<readonly StagedPosition[]> {
     const last = { progress: [] as readonly StagedPosition[], isLost: false };
     await this.commits.untilAccepted(async () => {
-      last.isLost = progressOf(this.reading, [...this.#lost.values()]).length > 0;
+      last.isLost = [...this.#lost.values()].some(({ position, settled }) => position !== settled);
       last.progress = progressOf(this.reading, this.owned);
       if (last.isLost || last.progress.length === 0) return true;
       return await this.#member.stage(
@@ -129,12 +131,23 @@ export class Assignment {
     this.reading.stop();
   }
 
+  /** Returns no more records, and waits until the program has finished its current one. */
+  async drain(): Promise<void> {
+    this.stop();
+    if (await this.reading.untilTurn(HAND_OVER_MS_MAX)) return;
+    this.#context.world.warn?.(
+      `The loop of group ${this.#options.group} is still busy after ${HAND_OVER_MS_MAX} ms, so its ` +
+        'record is not committed. Inside the loop, call stop() instead of awaiting client.close()',
+    );
+  }
+
   /** Gives all partitions up. @throws The error of `onRevoked`, or of the commit. */
   async leave(): Promise<void> {
     const cursors = this.owned;
     const earlier = this.#listener.failure;
     await this.#revoke(cursors);
     const { failure } = this.#listener;
+    this.reading.putBacks.warnIfStuck();
     if (this.#isAutomatic && failure === null) await this.commits.commit(cursors);
     // If that fails, the others notice it by the missing heartbeats.
     await this.#member.leave().catch(unlessBug);
@@ -149,6 +162,7 @@ export class Assignment {
   release(): void {
     this.#isOver = true;
     this.stop();
+    this.reading.endWaits();
     this.commits.stop();
     for (const unwatch of this.#unwatch.splice(0)) unwatch();
     this.#member.stop();
@@ -288,12 +302,9 @@ export class Assignment {
     const found: [NewCursor, committed: Offset | undefined][] = [];
     try {
       for (const { topic, partition, offset: known } of await this.#positionsOf(added)) {
-        const { from, start } =
-          known === undefined
-            ? await this.#firstOf({ topic, partition })
-            : { from: null, start: known };
-        const sinceMs = from?.type === 'time' ? from.timestampMs : -Infinity;
-        found.push([{ topic, partition, start, isNamed: false, sinceMs }, known]);
+        const first =
+          known === undefined ? await this.#firstOf({ topic, partition }) : { start: known };
+        found.push([{ topic, partition, isNamed: false, ...first }, known]);
       }
     } finally {
       // A partition that is unavailable does not hold back those before it.
@@ -307,15 +318,16 @@ export class Assignment {
     }
   }
 
-  /** Partitions that the topic has got meanwhile are read from their beginning. */
+  /** Partitions that the topic has got since the group began are read from their beginning. */
   async #firstOf({
     topic,
     partition,
-  }: MemberPartitions[number]): Promise<{ from: SubscriptionSettings['from']; start: Offset }> {
+  }: MemberPartitions[number]): Promise<Pick<NewCursor, 'start' | 'mustCommitStart'>> {
     const isNew = partition >= (this.#counts.get(topic)?.first ?? 0);
     const from = isNew ? ({ type: 'earliest' } as const) : this.#options.from;
     const request = { topic, partition, at: from };
-    return { from, start: await startOf(this.#context.pool, request, this.#options) };
+    const start = await startOf(this.#context.pool, request, this.#options);
+    return { start, mustCommitStart: from.type !== 'earliest' };
   }
 }
 

@@ -14,10 +14,10 @@ function build(records: readonly NewRecord[]): Uint8Array {
   return builder.finish();
 }
 
-function batchOf(bytes: Uint8Array, first: number, count: number, sinceMs = -Infinity) {
+function batchOf(bytes: Uint8Array, first: number, count: number) {
   const unreadable: WalrusError[] = [];
   const place = { topic: 't', partition: 0, firstOffset: offset(first), nextOffset: offset(count) };
-  const reader = { sinceMs, onUnreadable: (error: WalrusError) => void unreadable.push(error) };
+  const reader = { onUnreadable: (error: WalrusError) => void unreadable.push(error) };
   return { batch: new ConsumedBatch({ bytes, ...place }, reader), unreadable };
 }
 
@@ -44,14 +44,13 @@ const newRecord = fc.record({
 test('forEach gives the records and the error that toRecords gives', () => {
   const records = fc.array(newRecord, { maxLength: 20 });
   const damage = fc.option(fc.tuple(fc.nat(), fc.nat(255)), { freq: 2 });
-  const since = fc.constantFrom(-Infinity, -Infinity, 6000);
-  const property = fc.property(records, fc.nat(), damage, since, (rest, from, change, sinceMs) => {
+  const property = fc.property(records, fc.nat(), damage, (rest, from, change) => {
     const all = [{ timestampMs: 1000, value: null }, ...rest];
     const bytes = build(all);
     if (change !== null) {
       bytes[BATCH_HEADER_BYTES + (change[0] % (bytes.length - BATCH_HEADER_BYTES))] = change[1];
     }
-    const open = (): ConsumedBatch => batchOf(bytes, from % all.length, all.length, sinceMs).batch;
+    const open = (): ConsumedBatch => batchOf(bytes, from % all.length, all.length).batch;
     const visited = noted((note) =>
       open().forEach((r) => note(r.offset, r.timestampMs, r.key(), r.value(), r.headers())),
     );

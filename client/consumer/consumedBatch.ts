@@ -57,8 +57,6 @@ export interface FetchedBatch {
 
 /** What a batch needs from its consumer. */
 export interface BatchReader {
-  /** Older records are skipped. In ms since 1970. */
-  readonly sinceMs: number;
   /** Called with the error of a batch that cannot be read, before the program gets it. */
   onUnreadable(error: WalrusError): void;
   readonly deserializers?: Deserializers;
@@ -96,7 +94,7 @@ export class ConsumedBatch<Value = Buffer, Key = Buffer> implements FetchedBatch
 
   /** Whether each offset from `firstOffset` on has a record that is wanted. */
   get #hasEveryOffset(): boolean {
-    return this.#reader.sinceMs === -Infinity && !isSparse(this.bytes);
+    return !isSparse(this.bytes);
   }
 
   get sizeBytes(): number {
@@ -116,10 +114,9 @@ export class ConsumedBatch<Value = Buffer, Key = Buffer> implements FetchedBatch
    */
   forEach(visit: (record: VisitedRecord) => void): void {
     const records = this.#open(this.#records);
-    const isRestWanted = this.#reader.sinceMs === -Infinity;
     while (this.#next(records)) {
       visit(records);
-      if (isRestWanted) RecordIterator.visitUsual(records, visit);
+      RecordIterator.visitUsual(records, visit);
     }
   }
 
@@ -204,10 +201,9 @@ export class ConsumedBatch<Value = Buffer, Key = Buffer> implements FetchedBatch
   /** Moves to the next record that is wanted. */
   #next(records: VisitedRecord): boolean {
     const { firstOffset } = this;
-    const { sinceMs } = this.#reader;
     try {
       while (records.next()) {
-        if (records.offset >= firstOffset && records.timestampMs >= sinceMs) return true;
+        if (records.offset >= firstOffset) return true;
       }
       return false;
     } catch (error) {

@@ -55,7 +55,7 @@ describe('reads every record once, in order', () => {
     expect(await cluster.until(readValues(consumer, 17))).toEqual(numbered(30).slice(13));
   });
 
-  test('after a break in the middle of a batch', async () => {
+  test('with positions in the middle of a batch', async () => {
     const cluster = await filled(30);
     const consumer = await consumerOf(cluster);
     const values: string[] = [];
@@ -224,7 +224,6 @@ describe('starting at a timestamp', () => {
     [5, 6],
     [50, 25],
   ];
-  const OLD = [10, 20, 15, 5, 6, 25];
 
   /** Records whose values are their times, batch by batch. */
   async function timed(): Promise<FakeCluster> {
@@ -240,23 +239,17 @@ describe('starting at a timestamp', () => {
     return cluster;
   }
   const from = { type: 'time', timestampMs: 29.5 } as const;
-  const wanted = TIMES.flat()
-    .filter((time) => !OLD.includes(time))
-    .map(String);
 
-  test('no older record is returned from any batch, also after a break', async () => {
+  test('the time only finds an offset: older records after it are returned', async () => {
     const cluster = await timed();
     const consumer = await consumerOf(cluster, { from, until: 'latest' });
-    const values: string[] = [];
-    for (const count of [1, 2, 2]) {
-      values.push(...(await cluster.until(readValues(consumer, count))));
-    }
-    expect((await cluster.until(consumer.batches().next())).done).toBe(true);
-    expect(values).toEqual(wanted);
-    expect(consumer.positions).toEqual([{ partition: 0, offset: 11 }]);
+    expect(consumer.positions).toEqual([{ partition: 0, offset: 2 }]);
+    expect(await cluster.until(readValues(consumer, 99))).toEqual(
+      TIMES.flat().slice(2).map(String),
+    );
   });
 
-  test('batches report their remaining records, and empty ones are skipped', async () => {
+  test('batches report their remaining records', async () => {
     const cluster = await timed();
     const consumer = await consumerOf(cluster, { from, until: 'latest' });
     const seen: unknown[] = [];
@@ -272,8 +265,9 @@ describe('starting at a timestamp', () => {
     await cluster.until(reading);
     expect(seen).toEqual([
       [2, 4, 2, '30 40'],
-      [4, 7, 2, '35 45'],
-      [9, 11, 1, '50'],
+      [4, 7, 3, '35 15 45'],
+      [7, 9, 2, '5 6'],
+      [9, 11, 2, '50 25'],
     ]);
   });
 
@@ -487,7 +481,7 @@ describe('unreadable records', () => {
       })(),
     );
     first?.fill('x');
-    expect(await cluster.until(readValues(consumer, 2))).toEqual(['1', '2']);
+    expect(await cluster.until(readValues(consumer, 3))).toEqual(numbered(3));
   });
 });
 
@@ -602,7 +596,7 @@ describe('groups', () => {
   test('the next consumer continues where the last one ended', async () => {
     const cluster = await filled(30);
     const first = await consumerOf(cluster, { group: 'g' });
-    await cluster.until(readValues(first, 7));
+    await cluster.until(readValues(first, 8)); // the last one is not done
     await cluster.until(first.close());
     const second = await consumerOf(cluster, { group: 'g' });
     expect(await cluster.until(readValues(second, 23))).toEqual(numbered(30).slice(7));

@@ -16,7 +16,7 @@ import { GroupPositions } from './groupOffsets.ts';
 import type { SenderContext } from '../producer/partitionSender.ts';
 import { SOURCE, progressOf, transactionalGroupOf } from '../transaction/input.ts';
 import type { TransactionInput } from '../transaction/input.ts';
-import { endsOf, startOf } from './lookups.ts';
+import { endsOf, findCommittedEnd, findCommittedTopics, startOf } from './lookups.ts';
 import { Reading } from './reading.ts';
 import type { ReadPartition } from './readPartition.ts';
 import type { StartPosition } from './startPosition.ts';
@@ -50,6 +50,7 @@ function isPosition(value: unknown): boolean {
  * How long a consumer that stops at the end waits to learn where that is before it begins to read.
  */
 const END_WAIT_MS = 1000;
+const EARLIEST: StartPosition = { type: 'earliest' };
 
 interface Hooks {
   readonly onClose: () => void;
@@ -147,7 +148,8 @@ export class Consumer<Value = Buffer, Key = Buffer> {
   }
 
   /**
-   * Returns whole batches, in order within each partition, until `until` or `close`.
+   * Returns whole batches, in order within each partition, until `until`, `stop` or `close`. A batch
+   * is done once the loop asks for the next one. A loop that ends otherwise puts it back.
    * @throws {WalrusError} OFFSET_OUT_OF_RANGE, TOPIC_NOT_FOUND; CORRUPT_BATCH or
    *   UNSUPPORTED_VERSION at records that cannot be read: the positions stay before them.
    */
@@ -161,24 +163,30 @@ export class Consumer<Value = Buffer, Key = Buffer> {
   }
 
   /**
-   * Commits offsets, by default the current positions. The group's last commit wins, and offsets
-   * may move backward.
+   * Commits offsets, by default the positions: inside a loop, they are past its current record. The
+   * group's last commit wins, and offsets may move backward.
    * @param positions - The next record to read of each partition.
    * @throws {WalrusError} INVALID_CONFIG without a group.
    */
-  async commit(positions: readonly OffsetCommit[] = this.positions): Promise<void> {
+  async commit(positions?: readonly OffsetCommit[]): Promise<void> {
     if (this.#group === null) {
       throw new WalrusError('INVALID_CONFIG', 'Cannot commit offsets: the consumer has no group');
     }
-    checkArgument('The argument of commit()', positions, POSITIONS);
-    await this.#checkEnds(positions);
-    await this.#group.commit(
-      positions.map(({ partition, offset }) => ({ partition, offset: toOffset(offset) })),
-    );
-    for (const cursor of this.#reading.cursors) {
-      const given = positions.find(({ partition }) => partition === cursor.read.partition);
-      if (given !== undefined) cursor.settled = toOffset(given.offset);
+    const reading = this.#reading;
+    if (positions === undefined) reading.putBacks.warnOfCommit();
+    else checkArgument('The argument of commit()', positions, POSITIONS);
+    const commits = (positions ?? this.positions).map(({ partition, offset }) => ({
+      partition,
+      offset: toOffset(offset),
+      cursor: reading.cursorOf({ topic: this.#options.topic, partition }),
+    }));
+    for (const { cursor, offset } of commits) {
+      if (cursor !== undefined && offset <= reading.returnedTo(cursor))
+        reading.finish(cursor, offset);
     }
+    await this.#checkEnds(commits);
+    await this.#group.commit(commits.map(({ partition, offset }) => ({ partition, offset })));
+    for (const { cursor, offset } of commits) if (cursor !== undefined) cursor.settled = offset;
   }
 
   /** For `Client.transaction`. */
@@ -211,17 +219,31 @@ export class Consumer<Value = Buffer, Key = Buffer> {
     for (const { partition, offset } of positions) {
       const read = this.#reading.partitions.find((each) => each.partition === partition);
       if (read !== undefined && offset <= read.fetchOffset) continue;
-      const { highWatermark: end } = await this.#endsOf(partition);
+      const { highWatermark: end } = await endsOf(
+        this.#context.pool,
+        { topic: this.#options.topic, partition },
+        this.#options,
+      );
       if (offset > end) throw this.#beyondEnd(toOffset(offset), end);
     }
   }
 
-  /** Commits offsets if there is a group, then closes. */
+  /** Ends the loop when it asks for the next record, so its current one is done. Then call `close`. */
+  stop(): void {
+    this.#reading.stop();
+  }
+
+  /** Commits the records that are done if there is a group, then closes. */
   async close(): Promise<void> {
     if (!this.#isClosed && this.#group !== null && this.#options.autoCommit !== false) {
       this.#stop();
+      this.#reading.putBacks.warnIfStuck();
+      const finished = this.#reading.cursors.map(({ read: { partition }, done, settled }) => ({
+        partition,
+        offset: Math.max(done, settled),
+      }));
       // Until then, the client must wait for this consumer before it closes the connections.
-      this.#closing = this.commit().finally(() => {
+      this.#closing = this.commit(finished).finally(() => {
         this.#closing = null;
         this.#onClose();
       });
@@ -229,13 +251,9 @@ export class Consumer<Value = Buffer, Key = Buffer> {
     await this.#closing;
   }
 
-  /** As `close`, but the current record is not committed: an exception may have ended the block. */
-  async [Symbol.asyncDispose](): Promise<void> {
-    if (!this.#isClosed) {
-      for (const each of this.#reading.cursors)
-        each.position = toOffset(Math.max(each.done, each.settled));
-    }
-    await this.close();
+  /** The same as `close`. */
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
   }
 
   /** Ends without committing. */
@@ -249,11 +267,11 @@ export class Consumer<Value = Buffer, Key = Buffer> {
     this.#isClosed = true;
     this.#unwatch();
     this.#unlisten();
-    this.#reading.stopFetching();
+    this.#reading.stop();
   }
 
   async #findPositions(): Promise<void> {
-    const { topic, from } = this.#options;
+    const { topic } = this.#options;
     const { partitions: infos } = await this.#context.metadata.refresh(topic);
     const wanted = [
       ...new Set(this.#options.partitions ?? infos.map(({ partition }) => partition)),
@@ -263,19 +281,33 @@ export class Consumer<Value = Buffer, Key = Buffer> {
       const message = `There is no partition ${missing} of ${topic}: it has ${infos.length}`;
       throw new WalrusError('PARTITION_NOT_FOUND', message);
     }
-    const committed = await this.#group?.fetch(wanted, this.#context.world.clock);
-    for (const partition of wanted) {
-      const known = committed?.get(partition); // it takes precedence over the option `from`
-      const start = known ?? (await this.#offsetAt(partition, from));
-      const isNamed = known === undefined && from.type === 'offset';
-      const sinceMs = known === undefined && from.type === 'time' ? from.timestampMs : -Infinity;
-      this.#reading.add({ topic, partition, start, isNamed, sinceMs });
-    }
+    await this.#addFirst(wanted);
     if (this.#options.until === 'latest') await this.#findEnds();
     else if (this.#options.partitions === undefined) {
       const { metadata } = this.#context;
       this.#unwatch = metadata.watchPartitions(topic, (count) => void this.#addNew(count));
     }
+  }
+
+  async #addFirst(partitions: readonly number[]): Promise<void> {
+    const { topic } = this.#options;
+    const committed = await this.#group?.fetch(partitions, this.#context.world.clock);
+    const from = committed?.size === partitions.length ? EARLIEST : await this.#findFrom();
+    for (const partition of partitions) {
+      const known = committed?.get(partition); // it takes precedence over the option `from`
+      const start = known ?? (await this.#offsetAt(partition, from));
+      const isNamed = known === undefined && from.type === 'offset';
+      const mustCommitStart = known === undefined && from.type !== 'earliest';
+      this.#reading.add({ topic, partition, start, isNamed, mustCommitStart });
+    }
+  }
+
+  /** Where partitions without a committed offset start. */
+  async #findFrom(): Promise<StartPosition> {
+    const { topic, group, from, requestTimeoutMs } = this.#options;
+    if (group === undefined || from.type === 'earliest') return from;
+    const topics = await findCommittedTopics(this.#context.pool, group, requestTimeoutMs);
+    return topics.has(topic) ? EARLIEST : from;
   }
 
   /**
@@ -292,9 +324,9 @@ export class Consumer<Value = Buffer, Key = Buffer> {
       const committed = await this.#group?.fetch(added, this.#context.world.clock);
       for (const partition of added) {
         const known = committed?.get(partition);
-        const start = known ?? (await this.#offsetAt(partition, { type: 'earliest' }));
+        const start = known ?? (await this.#offsetAt(partition, EARLIEST));
         if (this.#isClosed) return;
-        this.#reading.add({ topic, partition, start, isNamed: false, sinceMs: -Infinity });
+        this.#reading.add({ topic, partition, start, isNamed: false });
       }
     } catch (error) {
       if (!isWalrusError(error)) throw error;
@@ -321,7 +353,11 @@ export class Consumer<Value = Buffer, Key = Buffer> {
     // A seek may replace it meanwhile.
     const current = (): ReadPartition => this.#reading.cursorOf(partition)?.read ?? partition;
     try {
-      const { end, highWatermark: last } = await this.#endsOf(partition.partition);
+      const { end, highWatermark: last } = await findCommittedEnd(
+        this.#context.pool,
+        partition,
+        this.#options,
+      );
       if (start > last)
         throw isNamed ? this.#beyondEnd(start, last) : this.#beyondEndError(partition, last);
       current().end = end;
@@ -356,9 +392,5 @@ export class Consumer<Value = Buffer, Key = Buffer> {
     if (at.type === 'offset') return toOffset(at.offset);
     const { topic } = this.#options;
     return await startOf(this.#context.pool, { topic, partition, at }, this.#options);
-  }
-
-  #endsOf(partition: number): ReturnType<typeof endsOf> {
-    return endsOf(this.#context.pool, { topic: this.#options.topic, partition }, this.#options);
   }
 }

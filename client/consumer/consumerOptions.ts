@@ -35,14 +35,15 @@ export interface SkippedRecords {
 /** How to read. Sizes in bytes, times in ms. */
 export interface ReadingOptions {
   /**
-   * Where to start without a committed offset, like `auto.offset.reset`. Default: earliest. With a
-   * time, no older record is returned, wherever it is in the topic.
+   * Where to start without a committed offset, like `auto.offset.reset`. Default: earliest. A time
+   * only finds the first offset. Once the group has offsets in a topic, its other partitions are
+   * read from their start.
    */
   readonly from?: StartAt;
   /**
    * Called when the next records have been deleted, before the consumer continues at the oldest
    * remaining one. If it throws, or returns a promise that rejects, the loop throws that error, and
-   * the position does not change.
+   * the position does not change. Default: a warning on stderr.
    */
   readonly onSkipped?: (skipped: SkippedRecords) => unknown;
   /**
@@ -80,8 +81,9 @@ export interface ConsumerOptions<Value = Buffer, Key = Buffer>
   /** Default: all. */
   readonly partitions?: readonly number[];
   /**
-   * Where to stop: never (default), or at the last stable offset as of the consumer's creation. If
-   * that is unavailable, the consumer returns what it can read and then throws.
+   * Where to stop: never (default), or after every record that was committed at the consumer's
+   * creation, which may mean waiting for an open transaction before it. If that end is
+   * unavailable, the consumer returns what it can read and then throws.
    */
   readonly until?: 'never' | 'latest';
   /** Resumes from this group's committed offsets. */

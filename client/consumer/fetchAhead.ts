@@ -66,7 +66,7 @@ export class FetchAhead {
   readonly #ready: (Fetched | UncheckedBatch)[] = [];
   #bufferedBytes = 0;
   readonly #pending = new PendingFetches();
-  /** The last result of `next`, unless its partition has been dropped since. */
+  /** The last result of `poll`, unless its partition has been dropped since. */
   #taken: Fetched | null = null;
   /** Thrown once everything before it has been returned. */
   #error: Error | null = null;
@@ -82,10 +82,11 @@ export class FetchAhead {
   }
 
   /**
-   * @returns null once everything up to the ends of the partitions has been returned, or after
-   *   `stop`.
+   * Takes what comes next.
+   * @returns a promise if there is nothing yet: poll again when it resolves. null once everything
+   *   up to the ends of the partitions has been returned, or after `stop`.
    */
-  async next(): Promise<Fetched | null> {
+  poll(): Fetched | Promise<void> | null {
     for (;;) {
       const at = this.#ready.findIndex((each) => !this.pauses.blocks(each));
       const next = at === 0 ? this.#ready.shift() : this.#ready.splice(at, Number(at > 0))[0];
@@ -96,7 +97,7 @@ export class FetchAhead {
       if (this.#isFinished()) return null;
       if (this.#freeBytes() <= 0) this.#options.onBufferFull();
       this.#fetchMore();
-      await new Promise<void>((resolve) => {
+      return new Promise<void>((resolve) => {
         this.#wake = resolve;
       });
     }
@@ -125,7 +126,7 @@ export class FetchAhead {
     if (this.#error !== null) throw this.#error;
   }
 
-  /** Whether a result of `next` still holds: a seek or a rebalance may come before its use. */
+  /** Whether a result of `poll` still holds: a seek or a rebalance may come before its use. */
   isCurrent(taken: Fetched): boolean {
     return this.#taken === taken;
   }
@@ -176,7 +177,7 @@ export class FetchAhead {
     );
   }
 
-  /** Stops fetching. `next` throws this error once everything fetched has been returned. */
+  /** Stops fetching. `poll` throws this error once everything fetched has been returned. */
   fail(error: Error): void {
     this.#error ??= error;
     this.changed();
@@ -190,9 +191,14 @@ export class FetchAhead {
     this.changed();
   }
 
-  /** Something that `next` waits for may have changed. */
+  /** Something that `poll` waits for may have changed. */
   changed(): void {
     this.#fetchMore();
+    this.wake();
+  }
+
+  /** Resolves the last promise of `poll`. */
+  wake(): void {
     const wake = this.#wake;
     this.#wake = null;
     wake?.();

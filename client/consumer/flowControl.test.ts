@@ -4,6 +4,7 @@ import { SeededRandom } from '../../base/system/random.ts';
 import { testSeed } from '../../base/testing/seeds.ts';
 import { SimProcess } from '../../node/sim/simProcess.ts';
 import type { Client, TopicPartition } from '../index.ts';
+import { readValues } from '../testing/records.ts';
 import { SmallCluster, take } from '../testing/smallCluster.ts';
 
 const node = new SmallCluster();
@@ -34,13 +35,13 @@ scenario('a pause stops in the middle of a batch, and the end waits for it', asy
 scenario('a paused partition that fills the buffer does not starve the others', async (client) => {
   const topic = await node.topic(client, ['a', 'b'], []);
   const consumer = await client.consumer({ topic, maxBufferedBytes: 1, fetchBytes: 1 });
-  await take(consumer, 1);
+  await readValues(consumer, 1);
   consumer.pause([0]);
   await node.sleep(6000);
   await (await client.producer({ topic, partition: 1 })).deliver({ value: 'x' });
-  expect(await take(consumer, 1)).toEqual(['x']);
+  expect(await readValues(consumer, 1)).toEqual(['x']);
   consumer.resume([0]);
-  expect(await take(consumer, 1)).toEqual(['b']);
+  expect(await readValues(consumer, 1)).toEqual(['b']);
 });
 
 scenario('seek takes offsets, words and times, and does not await a long poll', async (client) => {
@@ -60,7 +61,7 @@ scenario('seek takes offsets, words and times, and does not await a long poll', 
   expect(node.nowMs - startMs).toBeLessThan(1000);
   await expect(consumer.seek(5)).rejects.toMatchObject({ code: 'OFFSET_OUT_OF_RANGE' });
   await expect(consumer.seek(0, [1])).rejects.toMatchObject({ code: 'PARTITION_NOT_FOUND' });
-  expect(consumer.positions).toEqual([{ partition: 0, offset: 4 }]);
+  expect(consumer.positions).toEqual([{ partition: 0, offset: 3 }]);
 });
 
 scenario('under random pauses and seeks, each record follows its position', async (client) => {
@@ -147,7 +148,8 @@ scenario('onRevoked ends, and can commit, before the next owner begins', async (
       },
     });
   const first = await join('first');
-  await take(first, 2);
+  void take(first);
+  await node.sleep(100);
   const second = await join('second');
   await node.sleep(12_000);
   expect(second.positions).toMatchObject([{ offset: 1 }]);

@@ -1,5 +1,6 @@
 /** Where a reader starts and ends, in the presence of transactions. */
 import { WalrusError, isWalrusError } from '../../base/errors.ts';
+import { MIB } from '../../base/units.ts';
 import type { Offset } from '../../base/units.ts';
 import { APIS } from '../../protocol/client/apis.ts';
 import type {
@@ -8,17 +9,28 @@ import type {
   TopicPartition,
 } from '../../protocol/client/fetchPositions.ts';
 import type { OffsetPosition } from '../../protocol/client/listOffsets.ts';
+import { UnstableScan } from '../../protocol/unstableScan.ts';
 import type { ConnectionPool } from '../net/pool.ts';
 import type { ReadingOptions } from './consumerOptions.ts';
 
-type Settings = Pick<ReadingOptions, 'isolationLevel'> & { readonly requestTimeoutMs: number };
+const SCAN_FETCH_BYTES = 2 * MIB;
 
-/** How far a reader can read now, and the high watermark, which may be higher. */
+type LookupSettings = Pick<ReadingOptions, 'isolationLevel'> & {
+  readonly requestTimeoutMs: number;
+};
+
+/** Where a reader ends, and the high watermark, which may be higher. */
+interface Ends {
+  readonly end: Offset;
+  readonly highWatermark: Offset;
+}
+
+/** Finds how far a reader can read now. */
 export async function endsOf(
   pool: Pick<ConnectionPool, 'call'>,
   { topic, partition }: TopicPartition,
-  { isolationLevel, requestTimeoutMs: timeoutMs }: Settings,
-): Promise<{ readonly end: Offset; readonly highWatermark: Offset }> {
+  { isolationLevel, requestTimeoutMs: timeoutMs }: LookupSettings,
+): Promise<Ends> {
   if (isolationLevel !== 'read_uncommitted') {
     try {
       const ends = await pool.call(APIS.StableOffset, { topic, partition }, { timeoutMs });
@@ -33,15 +45,51 @@ export async function endsOf(
   return { end: offset, highWatermark: offset };
 }
 
+/** As `endsOf`, but `end` also covers the committed records behind an open transaction. */
+export async function findCommittedEnd(
+  pool: Pick<ConnectionPool, 'call'>,
+  { topic, partition }: TopicPartition,
+  settings: LookupSettings,
+): Promise<Ends> {
+  const { end, highWatermark } = await endsOf(pool, { topic, partition }, settings);
+  const scan = new UnstableScan(end, highWatermark);
+  const limits = { maxWaitMs: 0, minBytes: 1, maxBytes: SCAN_FETCH_BYTES };
+  const timeoutMs = settings.requestTimeoutMs;
+  while (scan.fetchOffset !== null) {
+    const partitions = [{ topic, partition, offset: scan.fetchOffset }];
+    const request = { ...limits, partitions, readsUncommitted: true };
+    scan.add((await pool.call(APIS.Fetch, request, { timeoutMs })).results[0]);
+  }
+  return { end: scan.end, highWatermark };
+}
+
 /** The offset at which a reader starts. */
 export async function startOf(
   pool: Pick<ConnectionPool, 'call'>,
   request: TopicPartition & { readonly at: OffsetPosition },
-  settings: Settings,
+  settings: LookupSettings,
 ): Promise<Offset> {
   if (request.at.type === 'latest') return (await endsOf(pool, request, settings)).end;
   const timeoutMs = settings.requestTimeoutMs;
   return (await pool.call(APIS.ListOffsets, request, { timeoutMs })).offset;
+}
+
+/**
+ * Finds the topics in which a group has committed offsets. There, a partition without one may have
+ * been added since, so the group reads it from its start.
+ */
+export async function findCommittedTopics(
+  pool: Pick<ConnectionPool, 'call'>,
+  group: string,
+  timeoutMs: number,
+): Promise<ReadonlySet<string>> {
+  try {
+    const { positions } = await pool.call(APIS.FetchPositions, { group }, { timeoutMs });
+    return new Set(positions.flatMap(({ topic, offset }) => (offset === undefined ? [] : topic)));
+  } catch (error) {
+    if (!isWalrusError(error, 'GROUP_NOT_FOUND')) throw error;
+    return new Set();
+  }
 }
 
 /** Whether committed offsets are unavailable until an open transaction ends (T5). */

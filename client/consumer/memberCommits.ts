@@ -6,7 +6,8 @@ import type { Offset } from '../../base/units.ts';
 import { backOffMs } from '../world.ts';
 import type { ClientWorld } from '../world.ts';
 import type { GroupMember } from './groupMember.ts';
-import type { Cursor, Reading } from './reading.ts';
+import type { Cursor } from './cursor.ts';
+import type { Reading } from './reading.ts';
 import type { SubscriptionSettings } from './subscriptionOptions.ts';
 
 const AUTO_COMMIT_INTERVAL_MS = 1000;

@@ -7,7 +7,8 @@ import type { Clock, Timer } from '../../base/system/clock.ts';
 import { WalrusError } from '../../base/errors.ts';
 import type { TopicPartition } from '../../protocol/client/fetchPositions.ts';
 import { keyOf, nameOf } from './readPartition.ts';
-import type { Cursor, Reading } from './reading.ts';
+import type { Cursor } from './cursor.ts';
+import type { Reading } from './reading.ts';
 
 /** How long a partition that another member awaits may be kept for callbacks. */
 const REVOKE_MS_MAX = 30_000;

@@ -7,7 +7,8 @@ import type { FetchSettings } from './consumerOptions.ts';
 import { endsOf, startOf } from './lookups.ts';
 import type { PartitionSelector } from './pauses.ts';
 import { keyOf, nameOf } from './readPartition.ts';
-import type { Cursor, Reading } from './reading.ts';
+import type { Cursor } from './cursor.ts';
+import type { Reading } from './reading.ts';
 import { startPosition } from './startPosition.ts';
 import type { StartAt, StartPosition } from './startPosition.ts';
 
@@ -38,7 +39,7 @@ export async function seek(
   for (const name of names) found.push({ name, start: await offsetOf(seeker, name, at) });
   reading.ahead.throwIfFailed();
   const moves = found.map(({ name, start }) => ({ cursor: cursorOf(reading, name), start }));
-  reading.move(moves, at.type === 'time' ? at.timestampMs : -Infinity);
+  reading.move(moves);
 }
 
 function cursorOf(reading: Reading, name: TopicPartition): Cursor {

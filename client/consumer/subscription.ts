@@ -15,7 +15,8 @@ import { Assignment } from './assignment.ts';
 import type { ConsumedBatch, ConsumedRecord } from './consumedBatch.ts';
 import type { PartitionSelector } from './pauses.ts';
 import { nameOf } from './readPartition.ts';
-import type { Cursor, Reading } from './reading.ts';
+import type { Cursor } from './cursor.ts';
+import type { Reading } from './reading.ts';
 import type { RebalanceCallbacks } from './rebalanceListener.ts';
 import { seek } from './seek.ts';
 import type { SeekTarget } from './seek.ts';
@@ -144,8 +145,8 @@ export class Subscription<Value = Buffer, Key = Buffer> {
   }
 
   /**
-   * Returns whole batches, in order within each partition, until `close`. A batch counts as
-   * processed once the loop requests the next one.
+   * Returns whole batches, in order within each partition, until `close`. A batch is done once
+   * the loop asks for the next one. A loop that ends otherwise puts it back.
    * @throws {WalrusError} OFFSET_OUT_OF_RANGE, TOPIC_NOT_FOUND; CORRUPT_BATCH or
    *   UNSUPPORTED_VERSION at records that cannot be read: the positions stay before them.
    */
@@ -159,25 +160,24 @@ export class Subscription<Value = Buffer, Key = Buffer> {
   }
 
   /**
-   * Commits offsets now, by default past every returned record, including the current one.
+   * Commits offsets now, by default the positions: inside a loop, they are past its current record.
    * Partitions that are no longer assigned are skipped.
    * @throws {WalrusError} OFFSET_OUT_OF_RANGE for records that were not returned yet.
    */
-  async commit(
-    positions: readonly TopicOffsetCommit[] = this.#assignment.owned.map(positionOf),
-  ): Promise<void> {
-    checkArgument('The argument of commit()', positions, POSITIONS);
+  async commit(positions?: readonly TopicOffsetCommit[]): Promise<void> {
+    if (positions === undefined) this.#reading.putBacks.warnOfCommit();
+    else checkArgument('The argument of commit()', positions, POSITIONS);
     const cursors = this.#assignment.owned;
-    for (const { topic, partition, offset } of positions) {
+    for (const { topic, partition, offset } of positions ?? cursors.map(positionOf)) {
       const cursor = cursors.find(
         ({ read }) => read.topic === topic && read.partition === partition,
       );
       if (cursor === undefined) continue;
-      if (offset > cursor.position) {
+      if (offset > this.#reading.returnedTo(cursor)) {
         const message = `Cannot commit offset ${offset} of ${topic}/${partition}: it was not read yet`;
         throw new WalrusError('OFFSET_OUT_OF_RANGE', message);
       }
-      cursor.done = toOffset(offset);
+      this.#reading.finish(cursor, toOffset(offset));
     }
     await this.#assignment.commits.commit(cursors);
   }
@@ -188,9 +188,14 @@ export class Subscription<Value = Buffer, Key = Buffer> {
     return { reading: this.#reading, stage: (claim) => this.#assignment.stage(claim) };
   }
 
-  /** Ends the loop after the current record. Then call `close`. */
+  /** Ends the loop when it asks for the next record, so its current one is done. Then call `close`. */
   stop(): void {
     this.#assignment.stop();
+  }
+
+  /** For `Client.close`. */
+  static drain(subscription: Subscription<unknown, unknown>): Promise<void> {
+    return subscription.#assignment.drain();
   }
 
   /** Commits the offsets of processed records, and leaves the group. */

@@ -9,12 +9,13 @@ import {
 import type { OptionsOf } from '../../base/arguments.ts';
 import { encodeUtf8 } from '../../base/binary/bytes.ts';
 import { WalrusError } from '../../base/errors.ts';
+import type { Offset } from '../../base/units.ts';
 import { SIGNAL, onAbort } from '../abort.ts';
 import type { SenderContext } from '../producer/partitionSender.ts';
 import type { ConsumedRecord } from './consumedBatch.ts';
 import { Consumer } from './consumer.ts';
 import { DEFAULTS } from './consumerOptions.ts';
-import { endsOf } from './lookups.ts';
+import { endsOf, findCommittedEnd } from './lookups.ts';
 
 /** Catching up fails after this long without progress. */
 const STALL_MS = 30_000;
@@ -126,20 +127,38 @@ export class Table {
   }
 
   /**
-   * Resolves once the table has all that a consumer could read at the time of the call.
-   * @throws {WalrusError} TIMED_OUT after 30 s without progress.
+   * Resolves once the table has every write that was committed before the call. If one follows an
+   * open transaction, it waits for that transaction to end, at the latest by its timeout.
+   * @throws {WalrusError} TIMED_OUT after 30 s without progress for another reason.
    */
   async sync(): Promise<void> {
     const { pool, metadata } = this.#context;
     const topic = this.#topic;
     const { partitions } = await metadata.refresh(topic);
     const ends = await Promise.all(
-      partitions.map(({ partition }) => endsOf(pool, { topic, partition }, DEFAULTS)),
+      partitions.map(({ partition }) => findCommittedEnd(pool, { topic, partition }, DEFAULTS)),
     );
+    for (const [partition, { end }] of ends.entries()) await this.#reach(partition, end);
+  }
+
+  async #reach(partition: number, end: Offset): Promise<void> {
+    const topic = this.#topic;
+    const applied = (): number => this.#applied[partition]?.offset ?? 0;
+    // Whether there has been something to read since the last timeout.
+    let wasReadable = false;
     for (;;) {
       this.#check();
-      if (ends.every(({ end }, at) => (this.#applied[at]?.offset ?? 0) >= end)) return;
-      await this.#progress();
+      if (applied() >= end) return;
+      if (await this.#progress()) {
+        wasReadable = false;
+        continue;
+      }
+      if (wasReadable) {
+        const message = `Cannot read ${topic} to its end: no progress for ${STALL_MS} ms`;
+        throw new WalrusError('TIMED_OUT', message);
+      }
+      const stable = await endsOf(this.#context.pool, { topic, partition }, DEFAULTS);
+      wasReadable = stable.end > applied();
     }
   }
 
@@ -176,16 +195,18 @@ export class Table {
     if (this.#failure !== null) throw this.#failure;
   }
 
-  #progress(): Promise<void> {
-    return new Promise((resolve, reject) => {
-      const timer = this.#context.world.clock.setTimer(STALL_MS, () => {
-        const message = `Cannot read ${this.#topic} to its end: no progress for ${STALL_MS} ms`;
-        reject(new WalrusError('TIMED_OUT', message));
-      });
-      this.#waiters.add(() => {
+  /** @returns false after half of `STALL_MS` without any. */
+  #progress(): Promise<boolean> {
+    return new Promise((resolve) => {
+      const waiter = (): void => {
         timer.cancel();
-        resolve();
+        resolve(true);
+      };
+      const timer = this.#context.world.clock.setTimer(STALL_MS / 2, () => {
+        this.#waiters.delete(waiter);
+        resolve(false);
       });
+      this.#waiters.add(waiter);
     });
   }
 

@@ -7,9 +7,9 @@ import type { FetchedBatch } from './consumedBatch.ts';
 export function traceReceived(
   tracer: Tracer | undefined,
   fetched: FetchedBatch,
-  { group, sinceMs }: { readonly group: string | undefined; readonly sinceMs: number },
+  group: string | undefined,
 ): void {
   if (tracer?.isOn('receive') !== true) return;
-  const batch = new ConsumedBatch(fetched, { sinceMs, onUnreadable: () => undefined });
+  const batch = new ConsumedBatch(fetched, { onUnreadable: () => undefined });
   tracer.publish('receive', { group, batch });
 }

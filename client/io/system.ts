@@ -71,7 +71,10 @@ export function securedWorld(secure: Pick<ClientTls, 'to'> | null): ClientWorld 
     random: new SystemRandom(),
     loadEncoder,
     readText: readUserText,
-    warn: (message, error) => console.error('walrus: %s:', message, error),
+    warn: (message, error) =>
+      error === undefined
+        ? console.error('walrus: %s', message)
+        : console.error('walrus: %s:', message, error),
     tracer: CHANNEL_TRACER,
     scram: scramMathOf(crypto),
     allocate: (sizeBytes) => new Uint8Array(Buffer.allocUnsafeSlow(sizeBytes).buffer),

@@ -34,6 +34,8 @@ export class Claim {
   renewedMs: number;
   hasEnded = false;
   isLost = false;
+  /** Whether the handler has taken the job's signal, so that it may stop early. */
+  isSignalTaken = false;
   rejection: string | null = null;
   /** Made on demand, because it costs more than the rest of a job. */
   #controller: AbortController | null = null;
@@ -87,6 +89,7 @@ class ClaimedJob<Value, Key> implements Job<Value, Key> {
   }
 
   get signal(): AbortSignal {
+    this.#claim.isSignalTaken = true;
     return this.#claim.controller.signal;
   }
 
@@ -133,7 +136,7 @@ export function claimsOf(
   { lockId, deliveries }: ReceiveResponse,
 ): Claim[] {
   const nowMs = clock.monotonicMs();
-  const reader = { sinceMs: -Infinity, onUnreadable: () => undefined };
+  const reader = { onUnreadable: () => undefined };
   const claims: Claim[] = [];
   for (const { partition, ranges, batches } of deliveries) {
     let at = 0;
@@ -145,7 +148,7 @@ export function claimsOf(
         firstOffset: baseOffsetOf(bytes),
         nextOffset: nextOffsetOf(bytes),
       };
-      traceReceived(tracer, fetched, { group, sinceMs: -Infinity });
+      traceReceived(tracer, fetched, group);
       for (const record of new ConsumedBatch(fetched, reader).toRecords()) {
         at += Number(record.offset === ranges[at + 1]?.from);
         claims.push(new Claim(record, ranges[at]?.deliveryCount ?? 1, lockId, nowMs));

@@ -192,6 +192,8 @@ export class Queue<Value = Buffer, Key = Buffer> {
       let failure: string | null = null;
       try {
         await this.#runJob(claim, handler);
+        // The node may still hold the lock, and would accept a job that was given up.
+        if (claim.isLost && claim.isSignalTaken) failure = reasonOf(claim.controller.signal.reason);
       } catch (error) {
         failure = reasonOf(error);
         this.#report(error, claim);
@@ -213,7 +215,7 @@ export class Queue<Value = Buffer, Key = Buffer> {
     if (!(job instanceof Promise)) return handler(job);
     return job.then((ready) => {
       // The lock may have been lost, or the worker aborted, while the deserializer ran.
-      ready.signal.throwIfAborted();
+      claim.controller.signal.throwIfAborted();
       return handler(ready);
     });
   }

@@ -7,7 +7,6 @@ import type { ProduceResponse } from '../../protocol/client/produce.ts';
 import {
   BATCH_FIELD,
   SEQUENCE_MODULUS,
-  maxTimestampOf,
   nextOffsetOf,
   validateBatch,
   walkBatches,
@@ -58,10 +57,15 @@ export class FakeLog {
     }
   }
 
-  /** The first batch with a record of that time or later: as nodes of earlier versions answer. */
+  /** The first record of that time or later. */
   offsetAt(timestampMs: number): Offset {
-    const found = this.batches.find(({ bytes }) => maxTimestampOf(bytes) >= timestampMs);
-    return Math.max(found?.baseOffset ?? this.endOffset, this.startOffset) as Offset;
+    for (const { bytes } of this.batches) {
+      for (const records = new RecordIterator(bytes, 0); records.next();) {
+        if (records.offset >= this.startOffset && records.timestampMs >= timestampMs)
+          return records.offset;
+      }
+    }
+    return this.endOffset;
   }
 
   read(offset: Offset, maxBytes: number): FetchResult {

@@ -1,4 +1,5 @@
 /** Records of tests: numbered values. */
+import type { ConsumedRecord } from '../consumer/consumedBatch.ts';
 import type { Consumer } from '../consumer/consumer.ts';
 import type { Producer } from '../producer/producer.ts';
 
@@ -21,13 +22,18 @@ export async function sendNumbered(producer: Producer, count: number, batch = 1)
   }
 }
 
-/** Reads the values of as many records. */
+const LOOPS = new WeakMap<Consumer, AsyncIterator<ConsumedRecord, void>>();
+
+/** Reads the values of as many records. All calls for a consumer continue one loop. */
 export async function readValues(consumer: Consumer, count: number): Promise<string[]> {
+  const loop = LOOPS.get(consumer) ?? consumer[Symbol.asyncIterator]();
+  LOOPS.delete(consumer); // in case it throws
   const values: string[] = [];
-  if (count === 0) return values;
-  for await (const { value } of consumer) {
-    values.push(Buffer.from(value ?? []).toString());
-    if (values.length === count) break;
+  while (values.length < count) {
+    const { done, value: record } = await loop.next();
+    if (done === true) return values;
+    values.push(Buffer.from(record.value ?? []).toString());
   }
+  LOOPS.set(consumer, loop);
   return values;
 }

@@ -9,6 +9,8 @@ import { TextClient } from '../textClient.ts';
 import type { ClientWorld } from '../world.ts';
 
 export class SmallCluster extends SecuredNode {
+  /** What the clients have warned of. */
+  readonly warnings: string[] = [];
   #topicCount = 0;
 
   constructor(nodeCount = 1, metadataVoters = 1) {
@@ -30,6 +32,7 @@ export class SmallCluster extends SecuredNode {
     return {
       ...systemWorld(),
       lookUp: () => undefined,
+      warn: (message) => void this.warnings.push(message),
       clock: new SimClock(scheduler, process, { offsetMs: 1_700_000_000_000 }),
       random: random.fork(),
       network: this.clients.streams.network(process),

@@ -2,7 +2,8 @@
 import { WalrusError } from '../../base/errors.ts';
 import type { NewPosition } from '../../protocol/client/commitPositions.ts';
 import type { Claim } from '../../protocol/client/transactions.ts';
-import type { Cursor, Reading } from '../consumer/reading.ts';
+import type { Cursor } from '../consumer/cursor.ts';
+import type { Reading } from '../consumer/reading.ts';
 
 /** Names the method by which consumers and subscriptions provide their `Source`. */
 export const SOURCE = Symbol('source');
@@ -20,10 +21,10 @@ export interface StagedPosition {
   readonly readTo: Cursor['position'];
 }
 
-/** The cursors with records that the program has got and no transaction has committed. */
+/** The cursors with returned records, or a start, that no transaction has committed. */
 export function progressOf(reading: Reading, cursors: readonly Cursor[]): StagedPosition[] {
   return cursors
-    .filter(({ position, settled }) => position !== settled)
+    .filter(({ position, settled, mustCommitStart }) => position !== settled || mustCommitStart)
     .map((cursor) => {
       const { read, position: readTo } = cursor;
       const offset = reading.ahead.afterGap(read, readTo);

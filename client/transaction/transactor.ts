@@ -65,9 +65,10 @@ export class Transactor {
     try {
       const { transactionalId } = claim;
       const transaction: Transaction = { transactionalId, send: (...args) => writes.send(...args) };
+      const coverLoop = source?.reading.beginTransaction();
       const result = await abortable(run, () => Promise.resolve(work(transaction)));
       hasReturned = true;
-      await this.#finish(writes, run).catch(asAborted);
+      await this.#finish(writes, run, coverLoop).catch(asAborted);
       writes.end();
       return result;
     } catch (error) {
@@ -94,7 +95,9 @@ export class Transactor {
   async #finish(
     writes: TransactionWrites,
     { timeoutMs, source, signal }: Omit<Run<unknown>, 'work'>,
+    coverLoop: (() => void) | undefined,
   ): Promise<void> {
+    coverLoop?.();
     await abortable({ signal }, () => writes.flush());
     const progress = (await source?.stage(writes.claim)) ?? [];
     if (writes.isEmpty && progress.length === 0) return;
@@ -102,6 +105,7 @@ export class Transactor {
     this.#ready(await this.#commit(writes.claim, timeoutMs), timeoutMs);
     for (const { cursor, readTo } of progress) {
       cursor.settled = Math.max(cursor.settled, readTo) as typeof readTo;
+      cursor.mustCommitStart = false;
     }
   }
 

@@ -66,6 +66,43 @@ test('an open transaction is listed, holds consume back, and is aborted', async 
   expect(await client.admin.listGroupOffsets('g')).toMatchObject([{ lag: 0 }]);
 });
 
+test('consume waits for a record behind an open transaction, and says why', async () => {
+  await run('topic create held');
+  const abandoned = client.transaction(
+    async (tx) => {
+      await tx.send('held', { value: 'open' });
+      await waitFor('the record is stored', LIMIT_MS, async () =>
+        (await run('consume held --read-uncommitted')).includes('open'),
+      );
+      await run('put held behind');
+      expect(await walrus(cluster.addresses.join(), ['consume', 'held'])).toEqual({
+        code: 0,
+        out: 'behind\n',
+        err: expect.stringContaining('an open transaction may hold back'),
+      });
+    },
+    { timeoutMs: 12_000 },
+  );
+  await expect(abandoned).rejects.toMatchObject({ details: { outcome: 'aborted' } });
+});
+
+test.each(['alone', 'member --subscribe'])(
+  '--max-messages commits exactly that many: %s',
+  async (flags) => {
+    const [name = ''] = flags.split(' ');
+    await run(`topic create ${name}`);
+    await run(`produce ${name} ${fileWith('a\nb\nc\nd\ne\n')}`);
+    for (const [count, out, offset] of [
+      [2, 'a\nb\n', 2],
+      [3, 'c\nd\ne\n', 5],
+    ]) {
+      const args = `consume ${name} -n ${count} --group ${flags}`.split(' ');
+      expect(await walrus(cluster.addresses.join(), args)).toEqual({ code: 0, out, err: '' });
+      expect(await client.admin.listGroupOffsets(name)).toMatchObject([{ offset }]);
+    }
+  },
+);
+
 test('keys and tombstones are written, compacted and shown', async () => {
   const configs = ['cleanup.policy=compact', 'min.cleanable.dirty.ratio=0', 'segment.entries=1'];
   await run(`topic create prices --config ${configs.join(' --config ')}`);

@@ -40,8 +40,9 @@ export class LogReader {
     };
     try {
       this.#consumer = await client.consumer(hasRetention ? { topic, onSkipped } : { topic });
+      const batches = this.#consumer.batches();
       while (this.#nextOffset < this.#endOffset) {
-        const { value: batch } = await this.#consumer.batches().next();
+        const { value: batch } = await batches.next();
         if (batch === undefined) return;
         batch.forEach((record) => {
           this.events.push(identifyRecord(record.value(), record.offset));
