@@ -62,11 +62,11 @@ describe('the CustomResourceDefinitions', () => {
     }
   });
 
-  test('are in the manifests that the chart makes: run `npm run crds`', () => {
+  test("are not in the operator's manifest, whose deletion would delete every cluster", () => {
     const made = fs.readFileSync(path.join(ROOT, 'helm', 'walrus-operator.yaml'), 'utf8');
-    const documents = parseAllDocuments(made).flatMap((each) => (each.toJS() as unknown) ?? []);
-    const definitions = DEFINITIONS.map(({ definition }) => definition);
-    expect(documents.slice(0, definitions.length)).toEqual(definitions);
+    const kinds = parseAllDocuments(made).map((each) => each.get('kind'));
+    expect(kinds).toContain('Deployment');
+    expect(kinds).not.toContain('CustomResourceDefinition');
   });
 
   test('docs/kubernetes-reference.md is generated from them: run `npm run crds`', () => {

@@ -16,8 +16,6 @@ import { referenceDocument } from '../crds/reference.ts';
 const ROOT = path.resolve(import.meta.dirname, '..');
 /** For kubectl, and for the chart, which installs them before its templates. */
 const FOLDERS = ['crds', path.join('helm', 'walrus', 'crds')];
-/** The rendered chart, which includes them. */
-const MANIFESTS = path.join('helm', 'walrus-operator.yaml');
 const DEFINITIONS = [
   ['walrusclusters.walrus.io.yaml', 'schema.ts', customResourceDefinition()],
   ['walrusmirrors.walrus.io.yaml', 'mirrorSchema.ts', mirrorResourceDefinition()],
@@ -26,17 +24,12 @@ const DEFINITIONS = [
 ] as const;
 
 write(path.join('docs', 'kubernetes-reference.md'), referenceDocument());
-let manifests = fs.readFileSync(path.join(ROOT, MANIFESTS), 'utf8');
 for (const [name, source, definition] of DEFINITIONS) {
   // `helm show crds` in Helm 3 joins the files without a separator.
   const header = `---\n# Made by \`npm run crds\` from crds/${source}.\n`;
   const yaml = stringify(definition, { lineWidth: 120, aliasDuplicateObjects: false });
   for (const folder of FOLDERS) write(path.join(folder, name), header + yaml);
-  const start = manifests.indexOf(header);
-  const end = manifests.indexOf('\n---\n', start);
-  manifests = manifests.slice(0, start) + header + yaml + manifests.slice(end);
 }
-write(MANIFESTS, manifests);
 
 function write(file: string, content: string): void {
   fs.writeFileSync(path.join(ROOT, file), content);

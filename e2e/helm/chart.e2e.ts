@@ -1,23 +1,23 @@
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { spawnSync } from 'node:child_process';
-import { once } from 'node:events';
 import fs from 'node:fs/promises';
-import net from 'node:net';
 import os from 'node:os';
 import path from 'node:path';
 import { parseAllDocuments, stringify } from 'yaml';
 import { LocalCluster, suiteCluster } from '../kube/cluster.ts';
+import { PLACEHOLDER_REPOSITORY } from '../../scripts/release/artifacts.ts';
 import { run } from '../../scripts/tools/commands.ts';
 import { ROOT } from '../kube/root.ts';
 import { pathsOf } from '../kube/spec.ts';
 
 const CHART = path.join(ROOT, 'helm', 'walrus');
+const IMAGE = `--set=image.repository=${PLACEHOLDER_REPOSITORY}`;
 /**
  * What the chart makes of these values, kept to be read; the first is also what people apply
  * without Helm.
  */
 const GOLDEN: readonly (readonly [file: string, values: readonly string[]])[] = [
-  ['walrus-operator.yaml', ['--include-crds']],
+  ['walrus-operator.yaml', []],
   [
     'golden/one-namespace.yaml',
     ['--set=operator.watchNamespace=sea', '--set=cluster.enabled=true'],
@@ -67,11 +67,11 @@ describe('the chart', () => {
   });
 
   test('passes helm lint', async () => {
-    expect(await run(binary, ['lint', '--strict', CHART])).toContain('0 chart(s) failed');
+    expect(await run(binary, ['lint', '--strict', CHART, IMAGE])).toContain('0 chart(s) failed');
   });
 
   test.each(GOLDEN)('makes helm/%s', async (file, values) => {
-    const name = ['template', 'walrus', CHART, '--namespace=walrus-system'];
+    const name = ['template', 'walrus', CHART, IMAGE, '--namespace=walrus-system'];
     const made = await run(binary, [...name, '--skip-tests', ...values]);
     const golden = path.join(ROOT, 'helm', file);
     if (isUpdate) await fs.writeFile(golden, made);
@@ -80,7 +80,7 @@ describe('the chart', () => {
 
   test('says in its notes which clusters the release manages', async () => {
     const notes = async (...values: readonly string[]): Promise<string> => {
-      const args = ['install', 'walrus', CHART, '--dry-run=client', ...values];
+      const args = ['install', 'walrus', CHART, IMAGE, '--dry-run=client', ...values];
       return (await run(binary, args)).split('\nNOTES:\n')[1] ?? '';
     };
     const alone = /^It ignores clusters owned by another installation; .*OtherOperator/m;
@@ -97,7 +97,7 @@ describe('the chart', () => {
       volumes: [{ name: 'ca', emptyDir: {} }],
       volumeMounts: [{ name: 'ca', mountPath: '/ca' }],
     };
-    const args = ['template', 'walrus', CHART, '--api-versions=security.openshift.io/v1'];
+    const args = ['template', 'walrus', CHART, IMAGE, '--api-versions=security.openshift.io/v1'];
     const text = await run(binary, [
       ...args,
       ...EVERYTHING,
@@ -116,7 +116,7 @@ describe('the chart', () => {
   });
 
   async function made(args: readonly string[]): Promise<readonly KubernetesObject[]> {
-    const documents = parseAllDocuments(await run(binary, ['template', ...args]));
+    const documents = parseAllDocuments(await run(binary, ['template', ...args, IMAGE]));
     expect(documents.flatMap(({ errors }) => errors)).toEqual([]); // a key that is there twice is one
     return documents.map((document) => document.toJS() as KubernetesObject);
   }
@@ -141,19 +141,29 @@ describe('the chart', () => {
     expect(pod?.spec).not.toHaveProperty('initContainers');
   });
 
-  test.each(['tls.clients=Required', 'accessControl=Enforced'])(
-    'with %s, `helm test` passes only while the Service accepts connections',
-    async (value) => {
-      const values = `--set=cluster.enabled=true,cluster.spec.security.${value}`;
-      const [pod] = await made(['walrus', CHART, values, '--show-only=templates/tests/ready.yaml']);
+  test('has no image of its own choosing', async () => {
+    await expect(run(binary, ['template', 'walrus', CHART])).rejects.toThrow(
+      'Set image.repository',
+    );
+  });
+
+  test.each([
+    ['', 0, 0],
+    ['This port requires TLS', 1, 0],
+    ['anonymous is not authorized to Create the topic', 1, 0],
+    ['connect ECONNREFUSED', 1, 1],
+  ])(
+    'without a Secret, `helm test` takes "%s" and exit code %i for %i',
+    async (said, code, result) => {
+      const values = ['--set=cluster.enabled=true', '--show-only=templates/tests/ready.yaml'];
+      const [pod] = await made(['walrus', CHART, ...values]);
       const [{ command }] = (pod?.spec as { containers: [{ command: string[] }] }).containers;
-      const server = net.createServer((socket) => socket.destroy()).listen(0, '127.0.0.1');
-      await once(server, 'listening');
-      const env = { WALRUS_ADDR: `127.0.0.1:${(server.address() as net.AddressInfo).port}` };
-      const exitCode = () => spawnSync(process.execPath, command.slice(1), { env }).status;
-      const whileReady = exitCode();
-      await once(server.close(), 'close');
-      expect([whileReady, exitCode()]).toEqual([0, 1]);
+      const PATH = await fs.mkdtemp(path.join(os.tmpdir(), 'walrus-chart-'));
+      const script = `#!/bin/sh\necho '${said}' >&2\nexit ${code}\n`;
+      await fs.writeFile(path.join(PATH, 'walrus'), script, { mode: 0o755 });
+      const { status } = spawnSync(process.execPath, command.slice(1), { env: { PATH } });
+      await fs.rm(PATH, { recursive: true });
+      expect(status).toBe(result);
     },
   );
 
@@ -200,7 +210,7 @@ describe('the chart', () => {
       const dependencies = [{ ...dependency, tags: ['streaming'] }];
       await fs.writeFile(path.join(parent, 'Chart.yaml'), stringify({ ...chart, dependencies }));
       const globals = ['--set=global.imageRegistry=example.com,tags.streaming=true'];
-      const args = ['platform', parent, ...globals];
+      const args = ['platform', parent, ...globals, IMAGE.replace('=', '=walrus.')];
       const objects = await made([...args, '--set=walrus.enabled=true']);
       const names = objects.filter(({ kind }) => kind === 'Deployment');
       expect(names.map(({ metadata }) => metadata.name)).toEqual(['platform-walrus-operator']);
@@ -247,7 +257,7 @@ describe('the chart', () => {
     ['oprator.replicas=1', 'oprator'],
     ['monitoring.runbookUrl=docs/operations.md', 'runbookUrl'],
   ])('refuses %s', async (value, why) => {
-    const args = ['template', 'walrus', CHART, `--set=${value}`];
+    const args = ['template', 'walrus', CHART, IMAGE, `--set=${value}`];
     await expect(run(binary, args)).rejects.toThrow(why);
   });
 });

@@ -3,6 +3,7 @@ import fs from 'node:fs';
 import path from 'node:path';
 import process from 'node:process';
 import { parse, parseAllDocuments, stringify } from 'yaml';
+import { PLACEHOLDER_REPOSITORY } from '../../scripts/release/artifacts.ts';
 import { run } from '../../scripts/tools/commands.ts';
 import { LocalCluster } from '../kube/cluster.ts';
 import type { KubeCluster } from '../kube/cluster.ts';
@@ -39,8 +40,16 @@ export function runHelm(
 ): Promise<string> {
   const helm =
     cluster instanceof LocalCluster ? path.join(pathsOf(cluster.spec.dir).bin, 'helm') : 'helm';
+  const image = `--set=image.repository=${PLACEHOLDER_REPOSITORY}`;
   const where = ['--namespace', namespace, '--kubeconfig', cluster.kubeconfig];
-  return run(helm, [command, 'walrus', path.join(ROOT, 'helm', 'walrus'), ...flags, ...where]);
+  return run(helm, [
+    command,
+    'walrus',
+    path.join(ROOT, 'helm', 'walrus'),
+    image,
+    ...flags,
+    ...where,
+  ]);
 }
 
 /** Returns the chart's objects and CRDs, without the Deployment. */
@@ -71,6 +80,7 @@ export class OperatorProcess extends ServerProcess {
     const { name = 'operator', args = [], nodeFlags = [], env } = options;
     const command = [
       [process.execPath, ...nodeFlags, WALRUS, 'operator', ...args],
+      ['--image-repository', PLACEHOLDER_REPOSITORY],
       ['--lease-namespace', namespace, '--host', LOOPBACK, '--port', '0'],
     ].flat();
     const KUBECONFIG = path.join(folder, 'kubeconfig');

@@ -257,13 +257,13 @@ spec:
           type: RuntimeDefault
       containers:
         - name: operator
-          image: walrus/walrus:0.10.0-dev
+          image: registry.invalid/walrus:0.10.0-dev
           imagePullPolicy: IfNotPresent
           args:
             - operator
             - --lease-name=walrus-operator
-            - --image=walrus/walrus:0.10.0-dev
-            - --image-repository=walrus/walrus
+            - --image=registry.invalid/walrus:0.10.0-dev
+            - --image-repository=registry.invalid/walrus
             - --log-level=info
             - --resync=15
             - --namespace=sea

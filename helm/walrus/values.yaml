@@ -6,7 +6,8 @@ fullnameOverride: ''
 
 image:
   # The image of the operator. Clusters without spec.image use it, too; with spec.version, they use this repository with that tag.
-  repository: walrus/walrus
+  # Required, unless a release has set it: push the image to your registry, and name it, as in registry.example.com/walrus.
+  repository: ''
   # Empty: the appVersion of the chart. TAG@sha256:... pins the image.
   tag: ''
   pullPolicy: IfNotPresent

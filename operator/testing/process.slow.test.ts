@@ -91,7 +91,15 @@ function kubeconfig(): string {
 
 /** @returns The port of its health. */
 async function start(): Promise<string> {
-  const args = [WALRUS, 'operator', '--host', '127.0.0.1', '--port', '0'];
+  const args = [
+    WALRUS,
+    'operator',
+    '--host',
+    '127.0.0.1',
+    '--port',
+    '0',
+    '--image-repository=registry.invalid/walrus',
+  ];
   operator = spawn(process.execPath, args, {
     env: { ...process.env, KUBECONFIG: kubeconfig() },
     stdio: ['ignore', 'ignore', 'pipe'],

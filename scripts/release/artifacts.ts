@@ -10,10 +10,13 @@ export interface Release {
 }
 
 type Artifact =
-  'tarball' | 'client' | 'embedded' | 'image' | 'chart' | 'manifest' | 'alerts' | 'sbom';
+  'tarball' | 'client' | 'embedded' | 'image' | 'chart' | 'crds' | 'manifest' | 'alerts' | 'sbom';
 
 /** In the format of `sha256sum`. */
 export const CHECKSUMS = 'SHA256SUMS';
+
+/** RFC 2606 reserves `.invalid`, so nobody can publish an image under this name. */
+export const PLACEHOLDER_REPOSITORY = 'registry.invalid/walrus';
 
 const REGISTRY = /^(?:localhost|[a-z0-9-]+(?:\.[a-z0-9-]+)+|[a-z0-9.-]+:\d+)\//;
 const PATH_COMPONENT = /^[a-z0-9]+(?:(?:\.|__?|-+)[a-z0-9]+)*$/;
@@ -26,6 +29,7 @@ export function artifactsOf({ folder, version }: Release): Record<Artifact, stri
     embedded: path.join(folder, `walrus-embedded-${version}.tgz`),
     image: path.join(folder, `walrus-image-${version}.tar`),
     chart: path.join(folder, `walrus-chart-${version}.tgz`),
+    crds: path.join(folder, `walrus-crds-${version}.yaml`),
     manifest: path.join(folder, `walrus-operator-${version}.yaml`),
     // No version: Prometheus configurations name this file.
     alerts: path.join(folder, 'walrus-alerts.yaml'),

@@ -8,7 +8,7 @@ import { thisMachine } from '../image/base.ts';
 import { buildImage } from '../image/build.ts';
 import { artifactsOf, imageName, writeChecksums } from './artifacts.ts';
 import type { Release } from './artifacts.ts';
-import { packChart, renderManifest } from './chart.ts';
+import { packChart, renderDefinitions, renderManifest } from './chart.ts';
 import { CLIENT } from './clientPackage.ts';
 import { EMBEDDED } from './embeddedPackage.ts';
 import { packLibrary } from './libraryPackage.ts';
@@ -43,6 +43,7 @@ export async function build(release: Release, repository: string, tools: Tools):
 
   log('building the chart, the install manifest and the alert rules');
   fs.copyFileSync(await packChart(helm, repository, work), files.chart);
+  fs.writeFileSync(files.crds, await renderDefinitions(helm, files.chart));
   fs.writeFileSync(files.manifest, await renderManifest(helm, files.chart));
   fs.copyFileSync(path.join(root, 'helm', 'walrus-alerts.yaml'), files.alerts);
 

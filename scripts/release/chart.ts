@@ -1,4 +1,4 @@
-/** Packages the Helm chart and renders the install manifest. */
+/** Packages the Helm chart and renders the install manifests. */
 import fs from 'node:fs';
 import path from 'node:path';
 import process from 'node:process';
@@ -8,7 +8,7 @@ import { run } from '../tools/commands.ts';
 import { HELM, fetchHelm } from '../tools/helm.ts';
 
 /** The chart's source. */
-export const CHART = path.resolve(import.meta.dirname, '..', '..', 'helm', 'walrus');
+const CHART = path.resolve(import.meta.dirname, '..', '..', 'helm', 'walrus');
 
 /** Returns the path of the helm version that the tests use, and fetches it on first use. */
 export async function pinnedHelm(): Promise<string> {
@@ -42,8 +42,13 @@ export async function packChart(helm: string, repository: string, work: string):
   return path.join(out, name);
 }
 
-/** Renders the CRDs and the operator for `kubectl apply`. */
+/** Returns the CRDs. They have a file of their own, because deleting them deletes every cluster. */
+export function renderDefinitions(helm: string, chart: string): Promise<string> {
+  return run(helm, ['show', 'crds', chart]);
+}
+
+/** Renders the operator for `kubectl apply`. */
 export function renderManifest(helm: string, chart: string): Promise<string> {
-  const flags = ['--namespace=walrus-system', '--include-crds', '--skip-tests'];
+  const flags = ['--namespace=walrus-system', '--skip-tests'];
   return run(helm, ['template', 'walrus', chart, ...flags]);
 }

@@ -6,8 +6,9 @@ import process from 'node:process';
 import { parseArgs } from 'node:util';
 import { messageOf } from '../../base/errors.ts';
 import { run } from '../tools/commands.ts';
+import { PLACEHOLDER_REPOSITORY } from './artifacts.ts';
 import { build } from './build.ts';
-import { CHART, pinnedHelm, repositoryOf } from './chart.ts';
+import { pinnedHelm } from './chart.ts';
 import { checkNodeBinary } from './nodeBinary.ts';
 import { verify } from './verify.ts';
 import { checkTag, readVersion, staleCopies } from './version.ts';
@@ -18,7 +19,8 @@ const USAGE = `npm run release -- [options]
 Builds and verifies the npm tarballs, image, chart, install manifest, alert rules, SBOM and
 checksums of the version in package.json. Publishes nothing.
 
-  --repository NAME  the image repository, without a tag. Default: that of the chart
+  --repository NAME  the image repository, without a tag. Default: ${PLACEHOLDER_REPOSITORY},
+                     which cannot be pulled
   --out DIR          default dist/release
   --tag vX.Y.Z       require this version, its changelog section and a clean checkout
   --helm PATH        use this helm instead of fetching the pinned one
@@ -66,7 +68,7 @@ async function main(work: string): Promise<string> {
   // An unusable folder fails now, and not after the build. Only verified artifacts reach it.
   fs.mkdirSync(out, { recursive: true });
   const release = { folder: path.join(work, 'artifacts'), version };
-  await build(release, values.repository ?? (await repositoryOf(helm, CHART)), tools);
+  await build(release, values.repository ?? PLACEHOLDER_REPOSITORY, tools);
   await verify(release, tools);
   fs.cpSync(release.folder, out, { recursive: true });
   const names = fs.readdirSync(release.folder);

@@ -13,7 +13,7 @@ import { untar } from '../image/untar.ts';
 import { artifactsOf, imageName, verifyChecksums } from './artifacts.ts';
 import type { Release } from './artifacts.ts';
 import type { Tools } from './build.ts';
-import { renderManifest, repositoryOf } from './chart.ts';
+import { renderDefinitions, renderManifest, repositoryOf } from './chart.ts';
 import { verifyClient } from './clientPackage.ts';
 import { verifyEmbedded } from './embeddedPackage.ts';
 import { readImage } from './image.ts';
@@ -64,7 +64,7 @@ export async function verify(release: Release, { helm, work, log }: Tools): Prom
 
 async function verifyChart(release: Release, image: NamedImage, helm: string): Promise<void> {
   const { version } = release;
-  const { chart, manifest } = artifactsOf(release);
+  const { chart, crds, manifest } = artifactsOf(release);
   await run(helm, ['lint', '--strict', chart]);
   const shown = parse(await run(helm, ['show', 'chart', chart])) as Record<string, unknown>;
   assert.deepEqual([shown['version'], shown['appVersion']], [version, version]);
@@ -72,6 +72,8 @@ async function verifyChart(release: Release, image: NamedImage, helm: string): P
   assert.equal(imageName(repository, version), image.name);
   const text = fs.readFileSync(manifest, 'utf8');
   assert.ok(text === (await renderManifest(helm, chart)), 'The manifest differs from the chart');
+  const definitions = await renderDefinitions(helm, chart);
+  assert.ok(fs.readFileSync(crds, 'utf8') === definitions, 'The CRDs differ from the chart');
   const images = text.match(/(?<=^ +(?:image: |- --image=))\S+$/gm);
   assert.deepEqual([...new Set(images)], [`${repository}:${version}`]);
 }

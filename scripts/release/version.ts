@@ -3,7 +3,7 @@ import fs from 'node:fs';
 import path from 'node:path';
 
 const RENDERED =
-  /(?<=kubernetes\.io\/version: "?|helm\.sh\/chart: walrus-|walrus\/walrus:)\d[^\s"]*/g;
+  /(?<=kubernetes\.io\/version: "?|helm\.sh\/chart: walrus-|\.invalid\/walrus:)\d[^\s"]*/g;
 
 /** Each pattern matches the copies of the version in its file. */
 export const VERSION_COPIES: Readonly<Record<string, RegExp>> = {

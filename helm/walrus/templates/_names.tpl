@@ -15,7 +15,8 @@
 
 {{/* No tag has a plus: Helm, too, puts an underscore there when it pushes a chart. */}}
 {{- define "walrus.image" -}}
-{{- printf "%s:%s" .Values.image.repository (.Values.image.tag | default (replace "+" "_" .Chart.AppVersion)) -}}
+{{- $repository := required "Set image.repository: push the Walrus image to your registry, and add --set image.repository=REGISTRY/walrus" .Values.image.repository -}}
+{{- printf "%s:%s" (toString $repository) (.Values.image.tag | default (replace "+" "_" .Chart.AppVersion)) -}}
 {{- end -}}
 
 {{/* The name of a release may have dots, that of a cluster not. */}}

@@ -24,19 +24,17 @@ spec:
       command:
         - node
         - --eval
-        {{- $security := .Values.cluster.spec.security | default dict }}
-        {{- $tls := $security.tls | default dict }}
-        {{- if or (eq (toString $tls.clients) "Required") (eq (toString $security.accessControl) "Enforced") }}
-        # The test has no credentials. The Service routes only to ready nodes.
-        - |
-          const [host, port] = process.env.WALRUS_ADDR.split(':');
-          const socket = require('node:net').connect(Number(port), host, () => {
-            console.log('A ready node accepts connections. No record is written without credentials.');
-            socket.destroy();
-          });
-        {{- else }}
         - |
           const { spawnSync } = require('node:child_process');
+          const fs = require('node:fs');
+          const folder = '/etc/walrus/user';
+          const has = (key) => fs.existsSync(`${folder}/${key}`);
+          const env = { ...process.env };
+          if (has('password')) {
+            env.WALRUS_USER = fs.readFileSync(`${folder}/username`, 'utf8');
+            env.WALRUS_PASSWORD_FILE = `${folder}/password`;
+          }
+          if (has('ca.crt')) Object.assign(env, { WALRUS_TLS: 'true', WALRUS_TLS_CA_FILE: `${folder}/ca.crt` });
           const topic = 'helm-test';
           for (const args of [
             ['register', topic],
@@ -45,9 +43,13 @@ spec:
             ['topic', 'delete', topic],
           ]) {
             console.log('walrus', ...args);
-            if (spawnSync('walrus', args, { stdio: 'inherit' }).status !== 0) process.exit(1);
+            const { status, stderr } = spawnSync('walrus', args, { env, stdio: ['ignore', 'inherit', 'pipe'] });
+            process.stderr.write(stderr ?? '');
+            if (status === 0) continue;
+            if (has('password') || !/requires TLS|authenticat|not authorized/i.test(stderr)) process.exit(1);
+            console.log('A ready node has rejected this pod, which has no credentials. No record is written.');
+            break;
           }
-        {{- end }}
       env:
         - name: WALRUS_ADDR
           value: {{ include "walrus.cluster" . }}.{{ include "walrus.clusterNamespace" . }}:9091
@@ -56,4 +58,15 @@ spec:
         readOnlyRootFilesystem: true
         capabilities:
           drop: [ALL]
+      {{- if eq (include "walrus.clusterNamespace" .) .Release.Namespace }}
+      volumeMounts:
+        - name: user
+          mountPath: /etc/walrus/user
+  volumes:
+    - name: user
+      secret:
+        secretName: {{ include "walrus.cluster" . }}-app
+        # An open cluster has no first user.
+        optional: true
+      {{- end }}
 {{- end }}
