@@ -184,12 +184,18 @@ export function mirrorResourceDefinition(): unknown {
   });
 }
 
+/** Deleting a definition deletes all its objects, so Argo CD and Flux must leave that to people. */
+const NEVER_PRUNED = {
+  'argocd.argoproj.io/sync-options': 'Delete=false,Prune=false',
+  'kustomize.toolkit.fluxcd.io/prune': 'disabled',
+};
+
 function definitionOf(definition: Definition): unknown {
   const { kind, plural, shortName, scale } = definition;
   return {
     apiVersion: 'apiextensions.k8s.io/v1',
     kind: 'CustomResourceDefinition',
-    metadata: { name: `${plural}.${GROUP}` },
+    metadata: { name: `${plural}.${GROUP}`, annotations: NEVER_PRUNED },
     spec: {
       group: GROUP,
       names: {

@@ -123,6 +123,6 @@ export const grants = Type.Unsafe<readonly Static<typeof grant>[]>({
 });
 
 export const GRANTS_NEED_ACLS: Rule = {
-  rule: "!has(self.grants) || size(self.grants) == 0 || (has(self.security) && self.security.accessControl == 'Enforced')",
+  rule: "!has(self.grants) || size(self.grants) == 0 || (has(self.security) && has(self.security.accessControl) && self.security.accessControl == 'Enforced')",
   message: 'grants need security.accessControl: Enforced, which keeps the namespaces apart',
 };

@@ -90,7 +90,7 @@ export const LISTENER_NEEDS = [
   {
     rule: needed(
       isOn('it.security.tls'),
-      "has(self.security.tls) && self.security.tls.clients != 'Disabled'",
+      `has(self.security.tls) && ${isOn('self.security.tls.clients')}`,
     ),
     message: 'a listener with tls needs security.tls.clients: Optional or Required',
   },

@@ -332,7 +332,10 @@ export const spec = object(
       default: '30s',
     }),
     security: Type.Optional(
-      described('TLS, authentication and ACLs: see docs/security.md.', security),
+      described(
+        'TLS, authentication and ACLs. By default, all ports are closed: see docs/kubernetes-security.md.',
+        security,
+      ),
     ),
     grants: Type.Optional(
       described(

@@ -1,6 +1,6 @@
 /**
  * `spec.security` of a WalrusCluster. Its words are not `on` and `off`: without quotes, YAML takes
- * those for true and false.
+ * those for true and false. The operator fills in the modes (operator/api/securityDefaults.ts).
  */
 import { Type } from '@sinclair/typebox';
 import { duration } from '../node/config/kinds.ts';
@@ -46,17 +46,23 @@ const issuerRef = object({
 
 const tls = object(
   {
-    clients: described(
-      'TLS on the client port. Optional accepts both TLS and plaintext. Required rejects plaintext.',
-      oneOf(TLS_MODES, 'Disabled'),
+    clients: Type.Optional(
+      described(
+        'TLS on the client port. Optional accepts both TLS and plaintext. Required rejects plaintext. Default: Required, but Disabled with accessControl: Disabled, and in a cluster that was created before version 0.10.0.',
+        oneOf(TLS_MODES),
+      ),
     ),
-    nodes: described(
-      'mTLS between nodes. Only Required keeps unauthenticated peers out.',
-      oneOf(TLS_MODES, 'Disabled'),
+    nodes: Type.Optional(
+      described(
+        'mTLS between nodes. Only Required keeps peers without a certificate out. Default: Required.',
+        oneOf(TLS_MODES),
+      ),
     ),
-    http: described(
-      'The port for health checks, metrics and the admin API. Optional: HTTP and HTTPS. Required: HTTPS only.',
-      oneOf(TLS_MODES, 'Disabled'),
+    http: Type.Optional(
+      described(
+        'The port for health checks, metrics and the admin API. Optional: HTTP and HTTPS. Required: HTTPS only. Default: Optional.',
+        oneOf(TLS_MODES),
+      ),
     ),
     secretName: Type.Optional(
       described(
@@ -102,8 +108,8 @@ const tls = object(
       message: 'clientCaSecretName and clientCertificates are mutually exclusive',
     },
     {
-      rule: "!has(self.clientCaSecretName) || self.clients != 'Disabled'",
-      message: 'clientCaSecretName needs TLS for clients',
+      rule: "!has(self.clientCaSecretName) || (has(self.clients) && self.clients != 'Disabled')",
+      message: 'clientCaSecretName needs TLS for clients: set clients to Optional or Required',
     },
     {
       rule: '!has(self.principalMappingRules) || has(self.clientCaSecretName)',
@@ -120,9 +126,11 @@ export const security = object(
         tls,
       ),
     ),
-    accessControl: described(
-      'The ACL mode. Log serves unauthorized requests and logs them. Enforced rejects them.',
-      oneOf(['Disabled', 'Log', 'Enforced'], 'Disabled'),
+    accessControl: Type.Optional(
+      described(
+        'The ACL mode. Disabled opens the client port to anybody. Log serves unauthorized requests and logs them. Enforced rejects them. Default: Enforced, but Disabled in a cluster that was created before version 0.10.0.',
+        oneOf(['Disabled', 'Log', 'Enforced']),
+      ),
     ),
     aclSemantics: Type.Optional(
       described(
@@ -132,7 +140,7 @@ export const security = object(
     ),
     authentication: Type.Optional(
       described(
-        'How clients authenticate on the client port, the HTTP API, and listeners without their own. Needs version 0.6.0.',
+        'How clients authenticate on the client port, the HTTP API, and listeners without their own. Needs version 0.6.0. Default: required with accessControl: Enforced, except in a cluster that was created before version 0.10.0.',
         authentication,
       ),
     ),
@@ -158,9 +166,9 @@ export const security = object(
   },
   [
     {
-      rule: "!has(self.authentication) || !self.authentication.required || self.accessControl != 'Disabled'",
+      rule: "!has(self.authentication) || !self.authentication.required || (has(self.accessControl) && self.accessControl != 'Disabled')",
       message:
-        'required authentication needs accessControl Log or Enforced, which gives the operator its user',
+        'required authentication needs accessControl Log or Enforced in the spec, which gives the operator its user',
     },
     {
       rule: "!has(self.authentication) || !has(self.authentication.mechanisms) || 'SCRAM-SHA-256' in self.authentication.mechanisms",

@@ -4,6 +4,9 @@ apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
   name: walrusclusters.walrus.io
+  annotations:
+    argocd.argoproj.io/sync-options: Delete=false,Prune=false
+    kustomize.toolkit.fluxcd.io/prune: disabled
 spec:
   group: walrus.io
   names:
@@ -85,14 +88,16 @@ spec:
                     2 * self.placement.nodesPerHost"
                   message: replicas counts all nodes, and must be more than twice placement.nodesPerHost, so that they need three hosts.
                     For fewer hosts, use placement.allowSharedHosts instead
-                - rule: "!has(self.grants) || size(self.grants) == 0 || (has(self.security) && self.security.accessControl == 'Enforced')"
+                - rule: "!has(self.grants) || size(self.grants) == 0 || (has(self.security) && has(self.security.accessControl) &&
+                    self.security.accessControl == 'Enforced')"
                   message: "grants need security.accessControl: Enforced, which keeps the namespaces apart"
                 - rule: "!has(self.config) || !has(self.config.schemaRegistry) || !self.config.schemaRegistry || !has(self.listeners) ||
                     !has(self.listeners.external) || self.listeners.external.all(each, each.port != 8081)"
                   message: no listener can have the port 8081 while config.schemaRegistry is on
                 - rule: "!(has(self.listeners) && has(self.listeners.external) && self.listeners.external.exists(it, has(it.security) &&
                     (has(it.security.tls) && it.security.tls != 'Disabled'))) || (has(self.security) &&
-                    (has(self.security.tls) && self.security.tls.clients != 'Disabled'))"
+                    (has(self.security.tls) && (has(self.security.tls.clients) && self.security.tls.clients !=
+                    'Disabled')))"
                   message: "a listener with tls needs security.tls.clients: Optional or Required"
                 - rule: "!(has(self.listeners) && has(self.listeners.external) && self.listeners.external.exists(it, has(it.security) &&
                     (has(it.security.clientCertificates) && it.security.clientCertificates != 'Disabled') &&
@@ -1553,13 +1558,14 @@ spec:
                       message: must be a time in 0..10m (units ms, s, m, h, d)
                 security:
                   x-kubernetes-validations:
-                    - rule: "!has(self.authentication) || !self.authentication.required || self.accessControl != 'Disabled'"
-                      message: required authentication needs accessControl Log or Enforced, which gives the operator its user
+                    - rule: "!has(self.authentication) || !self.authentication.required || (has(self.accessControl) && self.accessControl !=
+                        'Disabled')"
+                      message: required authentication needs accessControl Log or Enforced in the spec, which gives the operator its user
                     - rule: "!has(self.authentication) || !has(self.authentication.mechanisms) || 'SCRAM-SHA-256' in
                         self.authentication.mechanisms"
                       message: authentication.mechanisms needs SCRAM-SHA-256, which the operator uses
                   type: object
-                  description: "TLS, authentication and ACLs: see docs/security.md."
+                  description: "TLS, authentication and ACLs. By default, all ports are closed: see docs/kubernetes-security.md."
                   properties:
                     tls:
                       x-kubernetes-validations:
@@ -1569,8 +1575,8 @@ spec:
                           message: clientCertificates needs the operator's own CA, not secretName or issuerRef
                         - rule: "!has(self.clientCaSecretName) || !has(self.clientCertificates) || !self.clientCertificates"
                           message: clientCaSecretName and clientCertificates are mutually exclusive
-                        - rule: "!has(self.clientCaSecretName) || self.clients != 'Disabled'"
-                          message: clientCaSecretName needs TLS for clients
+                        - rule: "!has(self.clientCaSecretName) || (has(self.clients) && self.clients != 'Disabled')"
+                          message: "clientCaSecretName needs TLS for clients: set clients to Optional or Required"
                         - rule: "!has(self.principalMappingRules) || has(self.clientCaSecretName)"
                           message: principalMappingRules needs clientCaSecretName
                       type: object
@@ -1582,24 +1588,24 @@ spec:
                             - Disabled
                             - Optional
                             - Required
-                          default: Disabled
-                          description: TLS on the client port. Optional accepts both TLS and plaintext. Required rejects plaintext.
+                          description: "TLS on the client port. Optional accepts both TLS and plaintext. Required rejects plaintext. Default:
+                            Required, but Disabled with accessControl: Disabled, and in a cluster that was created
+                            before version 0.10.0."
                         nodes:
                           type: string
                           enum:
                             - Disabled
                             - Optional
                             - Required
-                          default: Disabled
-                          description: mTLS between nodes. Only Required keeps unauthenticated peers out.
+                          description: "mTLS between nodes. Only Required keeps peers without a certificate out. Default: Required."
                         http:
                           type: string
                           enum:
                             - Disabled
                             - Optional
                             - Required
-                          default: Disabled
-                          description: "The port for health checks, metrics and the admin API. Optional: HTTP and HTTPS. Required: HTTPS only."
+                          description: "The port for health checks, metrics and the admin API. Optional: HTTP and HTTPS. Required: HTTPS only.
+                            Default: Optional."
                         secretName:
                           type: string
                           maxLength: 253
@@ -1679,8 +1685,9 @@ spec:
                         - Disabled
                         - Log
                         - Enforced
-                      default: Disabled
-                      description: The ACL mode. Log serves unauthorized requests and logs them. Enforced rejects them.
+                      description: "The ACL mode. Disabled opens the client port to anybody. Log serves unauthorized requests and logs them.
+                        Enforced rejects them. Default: Enforced, but Disabled in a cluster that was created before
+                        version 0.10.0."
                     aclSemantics:
                       type: string
                       enum:
@@ -1693,8 +1700,9 @@ spec:
                         - rule: self.required || !has(self.mechanisms)
                           message: "mechanisms needs required: true"
                       type: object
-                      description: How clients authenticate on the client port, the HTTP API, and listeners without their own. Needs version
-                        0.6.0.
+                      description: "How clients authenticate on the client port, the HTTP API, and listeners without their own. Needs version
+                        0.6.0. Default: required with accessControl: Enforced, except in a cluster that was created
+                        before version 0.10.0."
                       required:
                         - required
                       properties:

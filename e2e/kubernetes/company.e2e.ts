@@ -52,7 +52,7 @@ testOfHistory(
       drainTimeout: '10s',
       config: { upgradeHold: '7d', httpApi: true, auditFile: '/audit/log' },
       listeners: { external: [{ name: 'web', type: 'ClusterIP', advertisedPort: 443 }] },
-      security: { tls: { clients: 'Optional', nodes: 'Required' } },
+      security: { accessControl: 'Disabled', tls: { clients: 'Optional' } },
       podTemplate: {
         securityContext: IDS,
         env: [{ name: 'TEAM', valueFrom: { fieldRef: { fieldPath: 'metadata.namespace' } } }],

@@ -94,7 +94,10 @@ beforeAll(async () => {
     minReplicas: 3,
     maxRetention: '7d',
   }));
-  await sea.apply({ security: { accessControl: 'Enforced' }, grants });
+  await sea.apply({
+    security: { accessControl: 'Enforced', tls: { clients: 'Disabled' } },
+    grants,
+  });
   await sea.ready();
   for (const team of TEAMS) {
     const roles = await sea.kube.kubectl(['-n', team, 'get', 'role', '-o', 'name']);

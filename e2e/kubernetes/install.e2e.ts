@@ -1,14 +1,16 @@
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import path from 'node:path';
 import { SOFTWARE_VERSION } from '../../base/version.ts';
+import { PLACEHOLDER_REPOSITORY } from '../../scripts/release/artifacts.ts';
+import { removeDefinition } from '../kube/definition.ts';
 import { ROOT } from '../kube/root.ts';
 import { TestedCluster, WHOLE } from './testedCluster.ts';
 import type { Pod } from './testedCluster.ts';
 
 const OPERATOR = path.join(ROOT, 'helm', 'walrus-operator.yaml');
-const EXAMPLE = path.join(ROOT, 'crds', 'examples', 'walrus-cluster.yaml');
-/** What both files name without a word about an image; as containerd writes it. */
-const PUBLISHED = `docker.io/walrus/walrus:${SOFTWARE_VERSION}`;
+const DEFINITIONS = path.join(ROOT, 'helm', 'walrus', 'crds');
+/** The image in the manifest, which a user replaces. */
+const PLACEHOLDER = `${PLACEHOLDER_REPOSITORY}:${SOFTWARE_VERSION}`;
 const SYSTEM = 'walrus-system';
 
 /**
@@ -21,21 +23,22 @@ describe('installed with kubectl', () => {
   beforeAll(async () => {
     walrus = await TestedCluster.open('install-e2e', 'walrus');
     reef = await TestedCluster.open('growth-e2e', 'reef');
-    await walrus.kube.tagImage(walrus.image, PUBLISHED);
+    await walrus.kube.tagImage(walrus.image, PLACEHOLDER);
     await walrus.kube.kubectl(['create', 'namespace', SYSTEM]);
-    await walrus.kube.kubectl(['apply', '--server-side', '-f', OPERATOR]);
+    await walrus.kube.kubectl(['apply', '--server-side', '-f', DEFINITIONS, '-f', OPERATOR]);
   });
 
   afterAll(async () => {
     await Promise.all([walrus.removeNamespace(), reef.removeNamespace()]);
     await walrus.kube.kubectl(['delete', '-f', OPERATOR, '--ignore-not-found', '--wait']);
     await walrus.kube.kubectl(['delete', 'namespace', SYSTEM, '--wait']);
+    await removeDefinition(walrus.kube);
     await walrus.kube.recycleVolumes();
   });
 
   test('the example becomes ready, and stores and serves records', async () => {
     const startMs = performance.now();
-    await walrus.kubectl(['apply', '-f', EXAMPLE]);
+    await walrus.applyExample('walrus-cluster.yaml');
     await walrus.kubectl(['wait', '--for=condition=Ready', 'wc/walrus', '--timeout=2m']);
     const seconds = ((performance.now() - startMs) / 1000).toFixed(1);
     process.stderr.write(`installed with kubectl: Ready after ${seconds} s\n`);
@@ -65,6 +68,12 @@ describe('installed with kubectl', () => {
     const fourth = await reef.pod(4);
     const fifth = await reef.pod(5);
     expect(createdMs(fifth)).toBeGreaterThanOrEqual(readyMs(fourth));
+  });
+
+  test("deleting the operator's manifest leaves the clusters", async () => {
+    const before = await reef.uids();
+    await walrus.kube.kubectl(['delete', '-f', OPERATOR, '--wait']);
+    expect([await reef.reason('Ready'), await reef.uids()]).toEqual(['AllNodesServe', before]);
   });
 });
 

@@ -33,6 +33,7 @@ export interface Sample extends ReplicationStatus {
 }
 
 export class Pool {
+  #adminToken: string | undefined;
   readonly sea: TestedCluster;
   readonly operator: KillableOperator;
   readonly #startMs = Date.now();
@@ -164,10 +165,13 @@ export class Pool {
 
   /** Asks the nodes, so that a dead operator hides nothing. */
   async #replication(): Promise<Sample | undefined> {
+    const token = ['get', `secret/${this.sea.name}-access`, '-o=jsonpath={.data.token}'];
+    this.#adminToken ??= atob(await this.sea.kubectl(token));
+    const headers = { authorization: `Bearer ${this.#adminToken}` };
     for (const { status } of (await this.sea.pods()).filter(isReady)) {
       if (status.podIP === undefined) continue;
       const url = `http://${status.podIP}:${HTTP_PORT}/admin/v1/cluster`;
-      const found = await fetch(url, { signal: AbortSignal.timeout(RESPONSE_MS_MAX) })
+      const found = await fetch(url, { headers, signal: AbortSignal.timeout(RESPONSE_MS_MAX) })
         .then((response) => response.json() as Promise<ClusterStatus>)
         .catch(() => null); // the pod is stopping
       if (found?.replication === undefined || !found.leader.isFresh) continue;

@@ -29,7 +29,8 @@ describe('a WalrusCluster that is secured', () => {
   beforeAll(async () => {
     sea = await TestedCluster.open('secure-e2e', 'sea');
     await sea.helmInstall();
-    await sea.apply({ drainTimeout: '10s' });
+    const tls = { nodes: 'Disabled', http: 'Disabled' };
+    await sea.apply({ drainTimeout: '10s', security: { accessControl: 'Disabled', tls } });
     await sea.ready();
   });
 

@@ -1,12 +1,9 @@
 /** Several nodes of a WalrusCluster on one Kubernetes host. */
 import { afterEach, expect, test } from '@jest/globals';
-import path from 'node:path';
 import type { ClusterStatus } from '../../protocol/admin/types.ts';
 import { startCluster } from '../kube/cluster.ts';
-import { ROOT } from '../kube/root.ts';
 import { TestedCluster, WHOLE } from './testedCluster.ts';
 
-const EXAMPLES = path.join(ROOT, 'crds', 'examples');
 const NODES = 5;
 const WAIT_MS_MAX = 180_000;
 const TEST_MS_MAX = 600_000;
@@ -35,10 +32,10 @@ test(
     cleanUp = () => kube.stop();
     const walrus = await TestedCluster.open('one-host-e2e', 'walrus', kube);
     await walrus.helmInstall();
-    await walrus.kubectl(['apply', '-f', path.join(EXAMPLES, 'walrus-cluster.yaml')]);
+    await walrus.applyExample('walrus-cluster.yaml');
     await walrus.says('Ready', /set spec\.placement\.allowSharedHosts to true/);
 
-    await walrus.kubectl(['apply', '-f', path.join(EXAMPLES, 'one-host.yaml')]);
+    await walrus.applyExample('one-host.yaml');
     await walrus.whole();
     await walrus.becomes('SurvivesHostLoss', 'SingleDomain');
     expect(await walrus.underLoad('one-host', () => Promise.resolve())).toMatchObject(WHOLE);

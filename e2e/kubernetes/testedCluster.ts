@@ -9,7 +9,9 @@ import { LocalCluster, suiteCluster } from '../kube/cluster.ts';
 import { removeDefinition } from '../kube/definition.ts';
 import { CommandError, run } from '../../scripts/tools/commands.ts';
 import type { KubeObject } from '../kube/manifests.ts';
+import fs from 'node:fs';
 import path from 'node:path';
+import { parse } from 'yaml';
 import { ROOT } from '../kube/root.ts';
 import { pathsOf } from '../kube/spec.ts';
 import { WALRUS } from '../launcher/nodeProcess.ts';
@@ -22,6 +24,8 @@ const STEADY_MS = 5000;
 const REST_MS = 1000;
 const WALRUS_MS_MAX = 300_000;
 export const CHART = path.join(ROOT, 'helm', 'walrus');
+/** The load, and `walrus` on this machine, connect without credentials. */
+export const OPEN = { security: { accessControl: 'Disabled' } };
 
 interface Condition {
   readonly type: string;
@@ -133,10 +137,10 @@ export class TestedCluster {
     return this.kube.kubectl(['-n', this.namespace, ...args], input);
   }
 
-  /** Three nodes that ask for little. */
+  /** Three nodes that ask for little, and whose client port is open. */
   get smallSpec(): Spec {
     const resources = { requests: { cpu: '50m', memory: '128Mi' } };
-    return { replicas: 3, image: this.image, storage: { size: '1Gi' }, resources };
+    return { replicas: 3, image: this.image, storage: { size: '1Gi' }, resources, ...OPEN };
   }
 
   async apply(spec: Spec = {}): Promise<void> {
@@ -147,6 +151,14 @@ export class TestedCluster {
       spec: { ...this.smallSpec, ...spec },
     };
     await this.kube.apply([object]);
+  }
+
+  /** Applies a file of crds/examples, with the client port open. */
+  async applyExample(file: string): Promise<void> {
+    const text = fs.readFileSync(path.join(ROOT, 'crds', 'examples', file), 'utf8');
+    const example = parse(text) as { readonly spec: Spec };
+    const opened = { ...example, spec: { ...example.spec, ...OPEN } };
+    await this.kubectl(['apply', '-f', '-'], JSON.stringify(opened));
   }
 
   async spec(): Promise<Spec> {

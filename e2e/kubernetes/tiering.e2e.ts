@@ -80,7 +80,7 @@ async function applyCluster(spec: object = {}): Promise<void> {
   await sea.apply({
     drainTimeout: '5s',
     storage: { size: `${DISK_MIB}Mi`, storageClassName: GROWING },
-    security: { accessControl: 'Enforced' },
+    security: { accessControl: 'Enforced', tls: { clients: 'Disabled' } },
     networkPolicy: true,
     objectStore: { ...bucket(), secretName: 'keys', egress },
     ...spec,
@@ -215,7 +215,7 @@ test("a pod exchanges its ServiceAccount's token for keys", async () => {
   await lake.kube.apply([objectOf('ServiceAccount', 'archivist')]);
   await lake.apply({
     replicas: 1,
-    security: { accessControl: 'Enforced', tls: { http: 'Required' } }, // for the plugin
+    security: { accessControl: 'Enforced', tls: { clients: 'Disabled', http: 'Required' } }, // for the plugin
     drainTimeout: '5s',
     objectStore: { ...bucket(), workloadIdentity },
   });

@@ -68,7 +68,7 @@ for (const version of testedReleases()) {
       unpack(commit, folder, ['helm']);
       const image = await loadReleasedImage(sea.kube, commit);
       await removeDefinition(sea.kube); // that of today, which another suite may have left
-      const spec = { ...sea.smallSpec, image: undefined, drainTimeout: '10s' };
+      const spec = { ...sea.smallSpec, image: undefined, security: undefined, drainTimeout: '10s' };
       const cluster = JSON.stringify({ enabled: true, name: sea.name, spec });
       const chart = path.join(folder, 'helm', 'walrus');
       await sea.helmInstall(['--set-json', `cluster=${cluster}`], { chart, image });
@@ -85,6 +85,7 @@ for (const version of testedReleases()) {
         await sea.kube.kubectl(apply);
         await sea.helmInstall(['--reset-then-reuse-values']);
         await sea.replaced(before);
+        await sea.becomes('PortsClosed', 'ClientPortOpen');
         await sea.ready();
         const finalized = await sea.walrusInPod(['cluster', 'upgrade', '--finalize', '--json']);
         expect(JSON.parse(finalized)).toMatchObject({ featureLevel: FEATURE_LEVEL_MAX });

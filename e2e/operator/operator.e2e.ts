@@ -7,6 +7,7 @@ import type { KubeCluster } from '../kube/cluster.ts';
 import { CommandError, run } from '../../scripts/tools/commands.ts';
 import { isDefinitionOurs, removeDefinition } from '../kube/definition.ts';
 import { ROOT } from '../kube/root.ts';
+import { OPEN } from '../kubernetes/testedCluster.ts';
 import { pathsOf } from '../kube/spec.ts';
 
 const NAMESPACE = 'operator-e2e';
@@ -76,7 +77,7 @@ describe('a WalrusCluster on a real Kubernetes', () => {
       apiVersion: 'walrus.io/v1alpha1',
       kind: 'WalrusCluster',
       metadata: { name: NAME, namespace: NAMESPACE },
-      spec: { replicas: 3, image, storage, resources, ...spec },
+      spec: { replicas: 3, image, storage, resources, ...OPEN, ...spec },
     };
   }
 

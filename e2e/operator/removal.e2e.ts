@@ -8,6 +8,7 @@ import type { KubeCluster } from '../kube/cluster.ts';
 import { run } from '../../scripts/tools/commands.ts';
 import { isDefinitionOurs, removeDefinition } from '../kube/definition.ts';
 import { ROOT } from '../kube/root.ts';
+import { OPEN } from '../kubernetes/testedCluster.ts';
 import { pathsOf } from '../kube/spec.ts';
 
 const NAMESPACE = 'removal-e2e';
@@ -44,7 +45,7 @@ describe('removing nodes from a WalrusCluster', () => {
     );
     const resources = { requests: { cpu: '50m', memory: '128Mi' } };
     const placement = { allowSharedHosts: true };
-    const spec = { replicas: 4, image, storage: { size: '1Gi' }, resources, placement };
+    const spec = { replicas: 4, image, storage: { size: '1Gi' }, resources, placement, ...OPEN };
     const metadata = { name: NAME, namespace: NAMESPACE };
     await cluster.apply([
       { apiVersion: 'walrus.io/v1alpha1', kind: 'WalrusCluster', metadata, spec },

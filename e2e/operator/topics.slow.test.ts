@@ -10,6 +10,7 @@ import { SILENT } from '../../base/system/log.ts';
 import { connect } from '../../client/index.ts';
 import type { Client } from '../../client/index.ts';
 import { RealClock } from '../../node/io/realClock.ts';
+import { CLIENT_DEFAULT_ANNOTATION } from '../../operator/api/securityDefaults.ts';
 import { API_VERSION, KIND, OPERATOR_ANNOTATION } from '../../operator/api/walrusCluster.ts';
 import type { WalrusCluster } from '../../operator/api/walrusCluster.ts';
 import type { WalrusTopic, WalrusTopicStatus } from '../../operator/api/walrusTopic.ts';
@@ -40,8 +41,12 @@ const METADATA = {
 const CLUSTER = {
   apiVersion: API_VERSION,
   kind: KIND,
-  spec: { paused: false, storage: {} },
-  metadata: { ...METADATA, name: 'sea', annotations: { [OPERATOR_ANNOTATION]: LEASE } },
+  spec: { paused: false, storage: {}, security: { accessControl: 'Log' } },
+  metadata: {
+    ...METADATA,
+    name: 'sea',
+    annotations: { [OPERATOR_ANNOTATION]: LEASE, [CLIENT_DEFAULT_ANNOTATION]: 'Open' },
+  },
 } as unknown as WalrusCluster;
 
 let folder: string;
@@ -53,9 +58,12 @@ const deleted = new DeletedTopics();
 
 beforeAll(async () => {
   folder = fs.mkdtempSync(path.join(os.tmpdir(), 'walrus-topics-'));
+  const token = path.join(folder, 'token');
+  fs.writeFileSync(token, 'the admin token of this test cluster');
   nodes = await Cluster.start({
     nodesCount: 1,
     directory: folder,
+    settings: ['--access-control', 'log', '--admin-token-file', token],
   });
   client = await connect({ addresses: nodes.addresses });
 }, TEST_MS_MAX);

@@ -150,8 +150,21 @@ export const CONDITION_REASONS = {
       'Required object names are taken, or the volume claims belong to several clusters. Delete the objects in the message, or rename the WalrusCluster.',
     Refused:
       'The API server, a quota or an admission webhook rejected an object, or the nodes would reject a setting. Fix the spec or the policy. The operator retries, and restarts no pod meanwhile.',
+    ForeignMember:
+      'A node that is not a pod of the cluster has joined it through an open peer port. Decommission that node, and treat the records as disclosed. No node is added meanwhile; other changes continue.',
     BootstrapDiskLost:
       'The disk on which the cluster started is gone, and no node knows the cluster. Bring the old volumes back. Or start again without their data: delete the WalrusCluster and its volume claims, and create it again without the annotations `walrus.io/cluster-id` and `walrus.io/bootstrap-disk`.',
+  },
+  PortsClosed: {
+    AllClosed:
+      'Every pod requires a certificate of its peers, the token for its admin API, and an ACL for each client request.',
+    PeerPortOpen:
+      'A pod does not require mTLS of its peers. Unless a rolling restart is closing the port, set `spec.security.tls.nodes: Required`.',
+    AdminApiOpen:
+      'A pod has no admin token yet, or its version ignores the token while ACLs are not enforced. Finish the upgrade.',
+    ClientPortOpen:
+      'ACLs are not enforced, so anybody who reaches the client port can do anything: see docs/kubernetes-security.md. This does not affect Ready.',
+    NoPods: 'The cluster has no pods yet.',
   },
   Monitored: {
     NotRequested: 'spec.monitoring enables nothing. Pods always have scrape annotations.',

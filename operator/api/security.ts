@@ -1,8 +1,9 @@
-/** What `spec.security` means for the nodes of a cluster. */
+/** What `spec.security`, with its defaults (securityDefaults.ts), means for the nodes. */
 import type { WalrusCluster, WalrusClusterSpec } from './walrusCluster.ts';
 
 type TlsSpec = NonNullable<NonNullable<WalrusClusterSpec['security']>['tls']>;
-export type TlsMode = TlsSpec['clients'];
+export type TlsMode = NonNullable<TlsSpec['clients']>;
+export type AccessMode = NonNullable<NonNullable<WalrusClusterSpec['security']>['accessControl']>;
 
 export const TLS_PORTS = ['clients', 'nodes', 'http'] as const;
 export type TlsPort = (typeof TLS_PORTS)[number];
@@ -15,6 +16,19 @@ export interface PodTls extends TlsModes {
   /** While the Secret is exchanged: the one with the CAs of both, which the pod trusts instead. */
   readonly bundleName?: string;
 }
+
+/** Whom the node of a pod lets in. */
+export interface PodAccess {
+  readonly mode: AccessMode;
+  readonly isAuthenticationRequired: boolean;
+  readonly hasAdminToken: boolean;
+}
+
+/**
+ * From this feature level's release on, a node requires an admin token that it is given, and
+ * remembers its cluster's access control.
+ */
+export const ENFORCING_LEVEL = 10;
 
 /** What new pods get. */
 export interface TlsStage extends PodTls {

@@ -21,9 +21,11 @@ export const USER_REASONS = {
   Reserved:
     'The operator authenticates as this user, or the name belongs to a user who authenticates differently. Create the WalrusUser with another name.',
   NotGranted:
-    'The WalrusCluster is in another namespace, and its grant does not cover the user, or some of its ACLs or quotas. The message says what is missing.',
+    'The WalrusCluster is in another namespace, and its grant does not cover the user, or some of its ACLs or quotas, or its nodes do not require mTLS of each other. The message says what is missing.',
   NotEnabled:
     'The WalrusCluster does not accept this token or certificate. The message names the field to set.',
+  NotEnforced:
+    'Access control of the WalrusCluster is off, so anybody may do anything, and new ACLs are not stored. The credentials and quotas apply. Set `spec.security.accessControl` to `Log`, and then to `Enforced`.',
   SecretUnusable:
     'A Secret is missing, lacks the key, or has another owner. Changes that take rights away still apply. The operator retries within a minute.',
   Refused:

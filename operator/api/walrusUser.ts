@@ -2,6 +2,7 @@
 import type { Static } from '@sinclair/typebox';
 import type { userSpec, userStatus } from '../../crds/userSchema.ts';
 import { type DeclaredAs, isOfTeam } from './declared.ts';
+import { GROUP } from './walrusCluster.ts';
 
 export const USER_KIND = 'WalrusUser';
 export const USER_PLURAL = 'walrususers';
@@ -40,7 +41,22 @@ export function passwordKeyOf({ spec }: WalrusUser): string {
   return spec.password?.key ?? 'password';
 }
 
+/** Tells a cluster's first user from one that somebody has declared under the same name. */
+export const FIRST_USER_LABEL = `${GROUP}/first-user`;
+
+/** Returns the name of a cluster's first user, of its WalrusUser and of its Secret. */
+export function firstUserNameOf(clusterName: string): string {
+  return `${clusterName}-app`;
+}
+
+export function isFirstUser(user: WalrusUser): boolean {
+  const { metadata, spec } = user;
+  const isLabeled = metadata.labels?.[FIRST_USER_LABEL] !== undefined;
+  return isLabeled && !isOfTeam(user) && metadata.name === firstUserNameOf(spec.cluster);
+}
+
 /** The Secret that the operator makes for a user without one. */
-export function ownSecretOf({ metadata, spec }: WalrusUser): string {
-  return `${spec.cluster}-user-${metadata.name}`;
+export function ownSecretOf(user: WalrusUser): string {
+  const { metadata, spec } = user;
+  return isFirstUser(user) ? metadata.name : `${spec.cluster}-user-${metadata.name}`;
 }

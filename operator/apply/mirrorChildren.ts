@@ -120,7 +120,7 @@ export class MirrorChildren {
         'Unset spec.paused on the WalrusCluster to apply changes',
       ];
     await this.#replaceLostWorkers();
-    await this.#apply(workerUser(mirror));
+    await this.#apply(workerUser(mirror, cluster));
     await this.#apply(workerAccount(mirror));
     const uid = this.#found.get('NetworkPolicy')?.metadata.uid;
     if (cluster.spec.networkPolicy) await this.#apply(workerPolicy(mirror));

@@ -3,7 +3,13 @@ import { createHash, randomBytes } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import { API_VERSION, CLUSTER_ID_ANNOTATION, GROUP } from '../api/walrusCluster.ts';
 import type { WalrusCluster } from '../api/walrusCluster.ts';
-import { USER_KIND, ownSecretOf, passwordKeyOf, userNameOf } from '../api/walrusUser.ts';
+import {
+  USER_KIND,
+  isFirstUser,
+  ownSecretOf,
+  passwordKeyOf,
+  userNameOf,
+} from '../api/walrusUser.ts';
 import type { WalrusUser } from '../api/walrusUser.ts';
 import { PASSWORD_OMITTED, clientProperties, isLiteral } from '../desired/clientProperties.ts';
 import { bootstrapAddressOf, claimLabelsOf, namesOf, registryAddressOf } from '../desired/names.ts';
@@ -82,7 +88,7 @@ export class UserSecrets {
     if (isForeign(secret, user)) {
       return { problem: `The Secret ${secretName} belongs to something else. Delete it` };
     }
-    const isAdopted = passwordIn(secret) === '' && isThere && !hadSecret(user);
+    const isAdopted = passwordIn(secret) === '' && isThere && !needsSecret(user);
     const password = isAdopted ? await recall() : passwordIn(secret) || newPassword();
     return password === null
       ? null
@@ -231,9 +237,9 @@ function passwordIn(secret: SecretTexts | null): string {
   return secret?.texts['password'] ?? '';
 }
 
-/** Somebody has deleted it, to get a new password. */
-function hadSecret({ status }: WalrusUser): boolean {
-  return status?.secretName !== undefined;
+/** Somebody has deleted it, to get a new password, or a backup has brought the first user back. */
+function needsSecret(user: WalrusUser): boolean {
+  return user.status?.secretName !== undefined || isFirstUser(user);
 }
 
 /** A restored Secret has no owner. It is adopted if the operator made it for this very user. */

@@ -8,6 +8,7 @@ import { messageOf } from '../../base/errors.ts';
 import type { Logger } from '../../base/system/log.ts';
 import { randomHex } from '../../base/system/random.ts';
 import type { Random } from '../../base/system/random.ts';
+import { withSecurityDefaults } from '../api/securityDefaults.ts';
 import { KIND } from '../api/walrusCluster.ts';
 import type { WalrusCluster } from '../api/walrusCluster.ts';
 import type { WalrusTopic } from '../api/walrusTopic.ts';
@@ -394,7 +395,7 @@ function isOwnStatus(object: Stored, before: Stored | undefined): boolean {
 }
 
 function asCluster(object: Stored): WalrusCluster {
-  return object as unknown as WalrusCluster;
+  return withSecurityDefaults(object as unknown as WalrusCluster);
 }
 
 function keyOf({ metadata: { namespace, name } }: Stored): string {

@@ -1,5 +1,6 @@
 /** Where declared objects are handled: their cluster, and how to reach it. */
 import { type Declared, clusterKeyOf, isOfTeam } from '../api/declared.ts';
+import { clientDefaultOf } from '../api/securityDefaults.ts';
 import { operatorOf } from '../api/walrusCluster.ts';
 import type { WalrusCluster } from '../api/walrusCluster.ts';
 import type { ClientAccess } from '../observe/clusterAccess.ts';
@@ -55,7 +56,8 @@ export function reach(
     return { why: ['False', 'ClusterNotFound', message], retryMs: null };
   }
   // The cluster is changed when its operator has written that down.
-  if (operatorOf(cluster) !== lease) return { why: null, retryMs: null };
+  if (operatorOf(cluster) !== lease || clientDefaultOf(cluster) === null)
+    return { why: null, retryMs: null };
   if (addresses.length === 0) {
     return { why: ['Unknown', 'ClusterUnreachable', NOBODY_READY], retryMs: RETRY_MS };
   }

@@ -8,6 +8,7 @@ import type { Logger } from '../../base/system/log.ts';
 import { between, randomHex } from '../../base/system/random.ts';
 import type { Random } from '../../base/system/random.ts';
 import { withoutInitialStatus } from '../api/initialStatus.ts';
+import { CLIENT_DEFAULT_ANNOTATION, clientDefaultOf } from '../api/securityDefaults.ts';
 import { MESSAGE_BYTES_MAX, cutText } from '../api/text.ts';
 import { OPERATOR_ANNOTATION, operatorOf } from '../api/walrusCluster.ts';
 import type { WalrusCluster, WalrusClusterStatus } from '../api/walrusCluster.ts';
@@ -24,6 +25,7 @@ import type { Observed } from '../observe/types.ts';
 import { answerOf } from '../plan/answers.ts';
 import { followsStatefulSet, refusal } from '../plan/children.ts';
 import { isUsable } from '../plan/security/certificates.ts';
+import { chooseClientDefault } from '../plan/security/clientDefault.ts';
 import { difference } from '../plan/containment.ts';
 import { advertisedHosts } from '../plan/listeners.ts';
 import { plan } from '../plan/plan.ts';
@@ -133,20 +135,22 @@ export class Reconciler {
     const operator = operatorOf(cluster);
     if (operator === null) await this.#claim(cluster);
     else if (operator !== lease) await this.#leave(cluster, operator);
+    else if (clientDefaultOf(cluster) === null) await this.#claim(cluster);
     else return this.#reconcileCluster(cluster);
     return null;
   }
 
   /**
    * Claims the cluster, based on the version that was read. If several operators try, one wins. It
-   * begins once it has read that it did.
+   * begins once it has read that it did. The claim also records the default of the client port.
    */
   async #claim(cluster: WalrusCluster): Promise<void> {
-    if (cluster.status === undefined) {
-      await this.#claimNew(cluster);
-      return;
-    }
-    await this.#annotate(cluster, {});
+    const { observer, defaults } = this.#options;
+    const observed = await observer.observe(cluster, desired(cluster, { defaults }));
+    const clientDefault = clientDefaultOf(cluster) ?? chooseClientDefault(observed);
+    const recorded = { [CLIENT_DEFAULT_ANNOTATION]: clientDefault };
+    if (cluster.status === undefined) await this.#claimNew(observed, recorded);
+    else await this.#annotate(cluster, recorded);
   }
 
   /**
@@ -154,14 +158,14 @@ export class Reconciler {
    * shows people that somebody manages the cluster. The cluster's id is written with the claim,
    * because the status changes the version that the next pass would need for it.
    */
-  async #claimNew(cluster: WalrusCluster): Promise<void> {
-    const { observer, defaults, random } = this.#options;
+  async #claimNew(observed: Observed, recorded: Readonly<Record<string, string>>): Promise<void> {
+    const { cluster } = observed;
+    const { defaults, random } = this.#options;
     const wanted = desired(cluster, { defaults });
-    const observed = await observer.observe(cluster, wanted);
     const newClusterId = randomHex(random, CLUSTER_ID_BYTES);
     const first = plan({ desired: wanted, observed, newClusterId });
     const identity = first.writes.find((write) => write.type === 'Annotate');
-    await this.#annotate(cluster, identity?.annotations ?? {});
+    await this.#annotate(cluster, { ...identity?.annotations, ...recorded });
     await this.#report(cluster, statusOf(wanted, observed, first), first);
   }
 
@@ -178,10 +182,11 @@ export class Reconciler {
     await events.record(cluster, { type: 'Warning', reason: 'OtherOperator', message });
   }
 
-  async #reconcileCluster(cluster: WalrusCluster): Promise<number> {
+  async #reconcileCluster(cluster: WalrusCluster): Promise<number | null> {
     const { observer, defaults, random, resyncMs, security } = this.#options;
     const observed = await observer.observe(cluster, desired(cluster, { defaults }));
     const kept = await security.keep(observed);
+    if (kept === null) return null;
     const tls = tlsStage(observed, isUsable(observed));
     const nodesCount = observed.statefulSet?.replicas ?? 0;
     const advertised = advertisedHosts(observed);

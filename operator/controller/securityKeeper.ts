@@ -1,6 +1,6 @@
 /**
- * Keeps what a cluster needs for TLS and access control: its Secrets, and the operator's own user,
- * with which it manages topics and users.
+ * Keeps what a cluster needs for TLS and access control: its Secrets, its first user, and the
+ * operator's own user, with which it manages topics and users.
  */
 import { messageOf } from '../../base/errors.ts';
 import type { Logger } from '../../base/system/log.ts';
@@ -18,6 +18,7 @@ import { secretOrders, securityFindings } from '../plan/security/certificates.ts
 import type { SecretOrder } from '../plan/security/certificates.ts';
 import { refusal } from '../plan/children.ts';
 import type { Finding } from '../plan/step.ts';
+import { keepFirstUser } from './firstUserKeeper.ts';
 
 /** What checks a password, as the admin API takes it. */
 export type MakeVerifiers = (name: string, password: string) => unknown;
@@ -68,15 +69,20 @@ export class SecurityKeeper {
     this.#secrets = new SecretMaker(options);
   }
 
-  /** @throws {KubeError}, {Deposed} */
-  async keep(observed: Observed): Promise<Kept> {
+  /**
+   * @returns null if the cluster has changed, so that the pass must start over.
+   * @throws {KubeError}, {Deposed}
+   */
+  async keep(observed: Observed): Promise<Kept | null> {
     const { cluster, security } = observed;
+    const ofFirstUser = await keepFirstUser(this.#options, cluster);
+    if (ofFirstUser === null) return null;
     const orders = secretOrders(observed);
     const refused = await this.#make(cluster, orders);
-    const problems = [...securityFindings(observed), ...refused];
+    const problems = [...securityFindings(observed), ...refused, ...ofFirstUser];
     const isMade = refused.length === 0 && orders.some(({ type }) => type === 'Access');
-    // Without this Secret, pods with access control do not start.
-    if (hasAccessControl(cluster) && !security.hasAccess && !isMade) {
+    // Without this Secret, pods do not start.
+    if (!security.hasAccess && !isMade) {
       return { remarks: [], refusals: problems, hasChanged: false };
     }
     const isTold = await this.#keepUser(observed);

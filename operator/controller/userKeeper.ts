@@ -19,9 +19,11 @@ import { withinGrant } from '../plan/grants/teamUsers.ts';
 import { missingSupport } from '../plan/security/identities.ts';
 import {
   UNKNOWN_KEY,
+  acceptedPart,
   afterChange,
   appliedKeyOf,
   foundOf,
+  hasUnenforcedRules,
   isUserPaused,
   planRevocations,
   restrictionOf,
@@ -91,12 +93,10 @@ export class UserKeeper {
     const { user, problems } = withinGrant(visit.cluster, declared);
     try {
       const { judgement, rejection, ...facts } = await this.#apply(visit, user);
-      const isPartial = judgement[0] === 'True' && problems.length > 0;
-      const message = `Only the granted part is applied: ${problems.join('; ')}`;
-      const granted: UserJudgement = isPartial ? ['False', 'NotGranted', message] : judgement;
+      const shortfall = judgement[0] === 'True' ? findShortfall(visit, user, problems) : null;
       await this.writeStatus(
         latest(visit, user),
-        rejection === null ? granted : ['False', 'Refused', rejection.message],
+        rejection === null ? (shortfall ?? judgement) : ['False', 'Refused', rejection.message],
         facts,
       );
       return !isBrief(rejection);
@@ -204,7 +204,7 @@ export class UserKeeper {
     const before = foundOf(visit.known, name);
     const isPaused = isUserPaused(visit.cluster, name);
     const whole = isPaused ? planRevocations(user, before) : userChange(user, before);
-    const change = extent === 'all' ? whole : restrictionOf(whole);
+    const change = acceptedPart(visit.cluster, extent === 'all' ? whole : restrictionOf(whole));
     if (change === null) return { found: before, rejection: null };
     const status = statusBefore(latest(visit, user), change, clock.wallMs());
     await this.#writeAhead(visit, user, status).catch(async (error: unknown) => {
@@ -265,6 +265,17 @@ export class UserKeeper {
   }
 }
 
+/** Returns why a user that works is still not as declared, or null. */
+function findShortfall(
+  { cluster }: Visit,
+  user: WalrusUser,
+  ungranted: readonly string[],
+): UserJudgement | null {
+  if (ungranted.length > 0)
+    return ['False', 'NotGranted', `Only the granted part is applied: ${ungranted.join('; ')}`];
+  return hasUnenforcedRules(cluster, user) ? NOT_ENFORCED : null;
+}
+
 /** The object with what this pass has written into its status. */
 function latest({ unreported }: Visit, user: WalrusUser): WalrusUser {
   return { ...(unreported.get(user.metadata.uid) ?? user), spec: user.spec };
@@ -285,6 +296,12 @@ function isOwnProblem(user: WalrusUser, error: unknown): error is Error {
   if (isWalrusError(error)) return !isSilence(error);
   return isOfTeam(user) ? isKubeError(error) : isRefusal(error);
 }
+
+const NOT_ENFORCED: UserJudgement = [
+  'False',
+  'NotEnforced',
+  'Its ACLs have no effect, because access control is off and anybody may do anything. Set spec.security.accessControl of the WalrusCluster to Log, and then to Enforced',
+];
 
 const USER_PAUSED: UserJudgement = [
   'False',

@@ -88,7 +88,7 @@ function denialsFor(
 }
 
 /** The schema leaves space for every Allow rule. Denials get what remains. */
-export function workerUser(mirror: WalrusMirror): KubernetesObject {
+export function workerUser(mirror: WalrusMirror, target: WalrusCluster): KubernetesObject {
   const { cluster, topics, groups, excludeTopics, excludeGroups } = mirror.spec;
   const importing = mirror.spec.source.schemaRegistryUrl === undefined ? [] : ['AlterConfigs'];
   const rules = [
@@ -98,7 +98,12 @@ export function workerUser(mirror: WalrusMirror): KubernetesObject {
     ...denialsFor('Topic', TOPIC_OPERATIONS, excludeTopics),
     ...denialsFor('Group', ['Read'], excludeGroups),
   ].slice(0, USER_RULES_MAX);
-  const spec = { cluster, userName: userNameOf(mirror), rules, deletionPolicy: 'Delete' };
+  const spec = {
+    cluster,
+    userName: userNameOf(mirror),
+    ...(hasAccessControl(target) && { rules }),
+    deletionPolicy: 'Delete',
+  };
   return childOf(mirror, [API_VERSION, USER_KIND], { spec });
 }
 

@@ -3,6 +3,7 @@
  * StatefulSet, so the plan leaves it as it is until the StatefulSet is replaced.
  */
 import { MOVE_ANNOTATION, requestedMove } from '../api/move.ts';
+import { CLIENT_DEFAULT_ANNOTATION, clientDefaultOf } from '../api/securityDefaults.ts';
 import { GROUP, type WalrusCluster } from '../api/walrusCluster.ts';
 import { compareAmounts } from './quantity.ts';
 import type { KubernetesObject } from './types.ts';
@@ -20,6 +21,8 @@ export interface NewVolume {
   readonly move?: string | undefined;
   /** As in TEMPLATE_ANNOTATION. */
   readonly template?: string | undefined;
+  /** Tells a cluster that is created again on these volumes to keep its client port closed. */
+  readonly isClosedByDefault?: boolean;
 }
 
 interface ClaimTemplate {
@@ -42,7 +45,8 @@ function templatesOf(set: Readonly<Record<string, unknown>>): readonly ClaimTemp
 export function wantedVolume(cluster: WalrusCluster): NewVolume {
   const { size, storageClassName, claimTemplate } = cluster.spec.storage;
   const template = claimTemplate && JSON.stringify(claimTemplate);
-  return { size, storageClassName, move: requestedMove(cluster), template };
+  const isClosedByDefault = clientDefaultOf(cluster) === 'Closed';
+  return { size, storageClassName, move: requestedMove(cluster), template, isClosedByDefault };
 }
 
 /** @returns null for a StatefulSet without volumes, which the operator has not made. */
@@ -50,21 +54,27 @@ export function newVolumeOf(set: Readonly<Record<string, unknown>>): NewVolume |
   const [template] = templatesOf(set);
   if (template === undefined) return null;
   const { storageClassName, resources } = template.spec;
-  const { [MOVE_ANNOTATION]: move, [TEMPLATE_ANNOTATION]: json } =
-    template.metadata.annotations ?? {};
-  return { size: resources.requests.storage, storageClassName, move, template: json };
+  const { annotations = {} } = template.metadata;
+  return {
+    size: resources.requests.storage,
+    storageClassName,
+    move: annotations[MOVE_ANNOTATION],
+    template: annotations[TEMPLATE_ANNOTATION],
+    isClosedByDefault: CLIENT_DEFAULT_ANNOTATION in annotations,
+  };
 }
 
 export function withNewVolume(
   set: KubernetesObject,
-  { size, storageClassName, move, template: json }: NewVolume,
+  { size, storageClassName, move, template: json, isClosedByDefault = false }: NewVolume,
 ): KubernetesObject {
   const volumeClaimTemplates = templatesOf(set).map((template) => {
     const resources = { requests: { storage: size } };
     const { accessModes } = template.spec;
     const ofClass = storageClassName === undefined ? {} : { storageClassName };
     const ofMove = move === undefined ? {} : { [MOVE_ANNOTATION]: move };
-    const annotations = { ...template.metadata.annotations, ...ofMove };
+    const ofClients = isClosedByDefault ? { [CLIENT_DEFAULT_ANNOTATION]: 'Closed' } : {};
+    const annotations = { ...template.metadata.annotations, ...ofMove, ...ofClients };
     const metadata = withTemplate({ ...template.metadata, annotations }, json);
     return { ...template, metadata, spec: { accessModes, ...ofClass, resources } };
   });

@@ -30,8 +30,11 @@ test('pods get further volumes', () => {
   const volume = { name: 'audit', emptyDir: {} };
   const mount = { name: 'audit', mountPath: '/audit' };
   const set = setWith({ volumes: [volume], volumeMounts: [mount] });
-  expect(set).toHaveProperty(`${POD}.volumes`, [volume]);
-  expect(set).toHaveProperty(`${POD}.containers.0.volumeMounts.1`, mount);
+  expect(set).toHaveProperty(`${POD}.volumes`, [
+    expect.objectContaining({ name: 'access' }),
+    volume,
+  ]);
+  expect(set).toHaveProperty(`${POD}.containers.0.volumeMounts.2`, mount);
 });
 
 test("a variable replaces the operator's of that name", () => {

@@ -1,9 +1,9 @@
 /**
  * How TLS and access control get into the pods: settings of the node, files of Secrets, and what
- * `walrus` needs for commands in a pod. Nothing, if the spec asks for neither.
+ * `walrus` needs for commands in a pod.
  */
 import { NO_TLS, OPERATOR_USER, hasAccessControl, hasTls, wantedTls } from '../api/security.ts';
-import type { PodTls, TlsMode, TlsModes, TlsStage } from '../api/security.ts';
+import type { PodAccess, PodTls, TlsMode, TlsModes, TlsStage } from '../api/security.ts';
 import type { WalrusCluster } from '../api/walrusCluster.ts';
 import { listenerNames } from './listeners.ts';
 import { CLIENT_CA_DIR, MODES, hasMappingRules, openListeners } from './logins.ts';
@@ -120,13 +120,14 @@ export function offeredBy(cluster: WalrusCluster, tls: PodTls): Offered {
 
 function accessVariables(cluster: WalrusCluster): Variables {
   const { accessControl = 'Disabled', superUsers = [] } = cluster.spec.security ?? {};
-  if (!hasAccessControl(cluster)) return {};
+  const token = { WALRUS_ADMIN_TOKEN_FILE: `${ACCESS_DIR}/${TOKEN_KEY}` };
+  if (!hasAccessControl(cluster)) return token;
   const isSubject = (name: string): boolean => name.includes(hasMappingRules(cluster) ? '=' : ',');
   const names = superUsers.map((name) => (isSubject(name) ? `"${name}"` : name));
   return {
     WALRUS_ACCESS_CONTROL: ACCESS_MODES[accessControl],
     WALRUS_SUPER_USERS: [OPERATOR_USER, ...names].join(','),
-    WALRUS_ADMIN_TOKEN_FILE: `${ACCESS_DIR}/${TOKEN_KEY}`,
+    ...token,
     WALRUS_USER: OPERATOR_USER,
     WALRUS_PASSWORD_FILE: `${ACCESS_DIR}/${PASSWORD_KEY}`,
   };
@@ -149,7 +150,7 @@ export function securityVolumes(cluster: WalrusCluster, tls: PodTls): Mounted {
   const parts = [
     ...(secretName === '' ? [] : [mounted(TLS, secretName, TLS_DIR)]),
     ...(bundleName === undefined ? [] : [mounted(BUNDLE, bundleName, BUNDLE_DIR)]),
-    ...(hasAccessControl(cluster) ? [mounted(ACCESS, namesOf(cluster).access, ACCESS_DIR)] : []),
+    mounted(ACCESS, namesOf(cluster).access, ACCESS_DIR),
     ...clientCaVolume(cluster, tls),
     ...issuerVolumes(cluster),
   ];
@@ -202,12 +203,25 @@ interface PodSpec {
   }[];
 }
 
+function variableOf({ containers = [] }: PodSpec, variable: string): string | undefined {
+  return containers.flatMap(({ env = [] }) => env).find(({ name }) => name === variable)?.value;
+}
+
+/** The access control that the spec of a pod, or of a template, gives to its node. */
+export function accessOfPod(spec: object): PodAccess {
+  const mode = variableOf(spec, 'WALRUS_ACCESS_CONTROL');
+  return {
+    mode: mode === 'on' ? 'Enforced' : mode === 'log' ? 'Log' : 'Disabled',
+    isAuthenticationRequired: variableOf(spec, 'WALRUS_CLIENT_AUTHENTICATION') === 'required',
+    hasAdminToken: variableOf(spec, 'WALRUS_ADMIN_TOKEN_FILE') !== undefined,
+  };
+}
+
 /** The TLS that the spec of a pod, or of a template, gives to its node. */
 export function tlsOfPod(spec: object): PodTls {
-  const { containers = [], volumes = [] } = spec as PodSpec;
-  const env = containers.flatMap((container) => container.env ?? []);
+  const { volumes = [] } = spec as PodSpec;
   const modeOf = (variable: string): TlsMode => {
-    const value = env.find(({ name }) => name === variable)?.value;
+    const value = variableOf(spec, variable);
     return value === 'required' ? 'Required' : value === 'optional' ? 'Optional' : 'Disabled';
   };
   const [secretName, bundleName] = [TLS, BUNDLE].map(

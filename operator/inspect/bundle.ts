@@ -5,7 +5,6 @@
 import { messageOf } from '../../base/errors.ts';
 import type { TarEntry } from '../../base/binary/tar.ts';
 import { adminTokenHeader } from '../../client/io/adminToken.ts';
-import { hasAccessControl } from '../api/security.ts';
 import { operatorOf } from '../api/walrusCluster.ts';
 import type { WalrusCluster } from '../api/walrusCluster.ts';
 import { TOPIC_KIND } from '../api/walrusTopic.ts';
@@ -152,7 +151,8 @@ class Bundle {
   /** Yours, or that of the operator if you may read its Secret. */
   async #token(cluster: WalrusCluster): Promise<Readonly<Record<string, string>>> {
     const own = adminTokenHeader();
-    if (!hasAccessControl(cluster) || Object.keys(own).length > 0) return own;
+    const isNeeded = this.#findings.pods.some(({ access }) => access.hasAdminToken);
+    if (!isNeeded || Object.keys(own).length > 0) return own;
     const secret = await this.#try('nodes/*.json', () =>
       readSecret(this.#api, cluster, namesOf(cluster).access),
     );

@@ -217,7 +217,10 @@ describe('the observer', () => {
 describe('a child that is not cached', () => {
   const down: KubeApi = {
     ...NOTHING,
-    request: () => Promise.reject(new KubeError(500, '', 'the conversion webhook failed')),
+    request: (request) =>
+      request.path.includes('/secrets/')
+        ? NOTHING.request(request)
+        : Promise.reject(new KubeError(500, '', 'the conversion webhook failed')),
   };
 
   function observeOne(kind: string): Promise<Observed> {

@@ -20,8 +20,8 @@ import { childView, controllerOf } from './views.ts';
 export interface ClusterKeys {
   /** The authorities of their certificates, in PEM; '' without TLS. */
   readonly ca: string;
-  /** '' without access control. */
   readonly token: string;
+  /** '' without access control, when the operator has no user. */
   readonly password: string;
 }
 
@@ -109,7 +109,7 @@ export async function readSecrets(
   const keys = {
     ca: bundleOf(ofTls.map((name) => textOf(name, 'ca.crt'))),
     token: textOf(access, TOKEN_KEY),
-    password: textOf(access, PASSWORD_KEY),
+    password: hasAccessControl(cluster) ? textOf(access, PASSWORD_KEY) : '',
   };
   const signer = own.includes(authority) ? textOf(authority, 'tls.crt') : '';
   const certificate = found.get(wanted);
@@ -119,7 +119,7 @@ export async function readSecrets(
     authority: authorityView(signer),
     isAuthorityRetained: found.get(authority)?.ownerUid === '',
     isBundleDue: own.includes(bundle) && textOf(bundle, 'ca.crt') !== keys.ca,
-    hasAccess: keys.token !== '' && keys.password !== '',
+    hasAccess: keys.token !== '' && textOf(access, PASSWORD_KEY) !== '',
     foreign: own.filter((name) => found.get(name)?.isOwn === false),
     problem: null,
   };
@@ -135,7 +135,7 @@ function ownSecrets(cluster: WalrusCluster, present: readonly PodTls[]): string[
     ...(isExchanged ? [bundle] : []),
     ...(certificateSource(cluster) === 'operator' ? [authority, wanted] : []),
   ];
-  return [...(wanted === '' ? [] : ofTls), ...(hasAccessControl(cluster) ? [access] : [])];
+  return [...(wanted === '' ? [] : ofTls), access];
 }
 
 /** Joins the CAs of several Secrets, in the same way whatever their order. */

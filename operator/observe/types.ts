@@ -4,7 +4,7 @@
  */
 import type { ClusterStatus, NodeStatus, Verdict } from '../../protocol/admin/types.ts';
 import type { Reuse } from '../api/retainedVolume.ts';
-import type { PodTls } from '../api/security.ts';
+import type { PodAccess, PodTls } from '../api/security.ts';
 import type { WalrusCluster } from '../api/walrusCluster.ts';
 import { compareAmounts } from '../desired/quantity.ts';
 
@@ -85,6 +85,7 @@ export interface PodView {
   /** Present if it is labeled as the spare of a move. */
   readonly isSpare?: true;
   readonly tls: PodTls;
+  readonly access: PodAccess;
   /** The listeners for clients outside that its node has, as `name=port`. */
   readonly listeners: readonly string[];
   readonly restarts: number;
@@ -126,6 +127,8 @@ export interface ClaimView {
    * not started, or started with an earlier version.
    */
   readonly bootstrapDisk: string | null;
+  /** Whether it was created for a cluster whose client port is closed by default. */
+  readonly isClosedByDefault?: boolean;
   /**
    * Deleted, or about to be together with its former StatefulSet. It exists until no pod uses it
    * any more.
@@ -287,7 +290,7 @@ export interface Observed {
   readonly storeSecretProblem?: string;
 }
 
-/** Of a cluster without TLS and access control. */
+/** Of a cluster without Secrets. */
 export const NO_SECURITY: SecurityView = {
   certificate: null,
   authority: null,
@@ -297,27 +300,3 @@ export const NO_SECURITY: SecurityView = {
   isAuthorityRetained: false,
   isBundleDue: false,
 };
-
-/**
- * The highest ordinal that has a member, or a volume, which may hold data. A claim without a volume
- * holds nothing.
- */
-export function placesHeld({ claims, admin }: Pick<Observed, 'claims' | 'admin'>): number {
-  const mounted = claims.filter(({ volumeName }) => volumeName !== null);
-  const members = admin.cluster?.nodes ?? [];
-  return Math.max(
-    0,
-    ...mounted.map(({ ordinal }) => ordinal),
-    ...members.map(({ nodeId }) => nodeId),
-  );
-}
-
-/**
- * The same for a cluster whose size is being changed. The claim of a node that has left is deleted
- * before the node, and only a leader knows for sure who is a member.
- */
-export function placesKept({ claims, admin }: Pick<Observed, 'claims' | 'admin'>): number {
-  const kept = claims.filter(({ isDeleting }) => !isDeleting);
-  const isKnown = admin.cluster?.leader.isFresh === true;
-  return placesHeld({ claims: kept, admin: isKnown ? admin : { ...admin, cluster: null } });
-}

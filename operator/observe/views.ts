@@ -1,6 +1,7 @@
 /** Turns objects of the API server into what a plan uses. */
 import type { DescribeNodesResponse } from '../../protocol/client/describeNodes.ts';
 import { MOVE_ANNOTATION, SPARE_LABEL } from '../api/move.ts';
+import { CLIENT_DEFAULT_ANNOTATION } from '../api/securityDefaults.ts';
 import {
   BOOTSTRAP_DISK_ANNOTATION,
   CLUSTER_ID_ANNOTATION,
@@ -19,7 +20,7 @@ import {
   podName,
 } from '../desired/names.ts';
 import { listenersOfPod } from '../desired/listeners.ts';
-import { tlsOfPod } from '../desired/security.ts';
+import { accessOfPod, tlsOfPod } from '../desired/security.ts';
 import type { Stored } from '../kube/listWatch.ts';
 import { conditionOf, isHostSilent, lastEndOf, restartsOf, troubleOf } from './podTrouble.ts';
 import type { PodStatus } from './podTrouble.ts';
@@ -155,6 +156,7 @@ export function podView(object: Stored, cluster: WalrusCluster): PodView | null 
     schedulingGates: (spec.schedulingGates ?? []).map((gate) => gate.name),
     ...(SPARE_LABEL in labels ? { isSpare: true } : {}),
     tls: tlsOfPod(spec),
+    access: accessOfPod(spec),
     listeners: listenersOfPod(spec),
     createdAtMs: Date.parse(creationTimestamp),
     ...statusView(status),
@@ -221,6 +223,7 @@ export function claimView(
     move: annotations[MOVE_ANNOTATION],
     clusterId: annotations[CLUSTER_ID_ANNOTATION] ?? null,
     bootstrapDisk: annotations[BOOTSTRAP_DISK_ANNOTATION] ?? null,
+    ...(CLIENT_DEFAULT_ANNOTATION in annotations && { isClosedByDefault: true }),
     isDeleting: deletionTimestamp !== undefined || isOrphan(object, cluster, set),
   };
 }

@@ -127,6 +127,7 @@ class Children {
     const views = this.#all().map(([kind, object]) => childView(kind, object, cluster));
     return {
       cluster,
+      pods: [],
       claims: [],
       admin: { cluster: null },
       statefulSet: set === undefined ? null : statefulSetView(set, cluster),

@@ -16,6 +16,7 @@ import {
   isLongUnknown,
   unreadableRecords,
 } from './replication/fullyReplicated.ts';
+import { portsClosed } from './security/openPorts.ts';
 import { isRoutine } from './routine.ts';
 import { isRejoining } from './volumes/rejoining.ts';
 import { awaited, hasLeft, isRevisionKnown } from './situation.ts';
@@ -58,6 +59,7 @@ export function conditionsOf(
     DrainBlocked: drainBlocked(situation),
     UpgradeBlocked: found(findings, 'UpgradeBlocked', 'True') ?? ['False', 'NotBlocked', ''],
     ConfigurationValid: found(findings, 'ConfigurationValid', 'False') ?? ['True', 'Valid', ''],
+    PortsClosed: portsClosed(situation.observed),
     Monitored: found(findings, 'Monitored', 'False') ?? monitored(situation),
     ListenersReady: toldOutside(situation),
     ObjectStoreReady: objectStoreReady(situation),

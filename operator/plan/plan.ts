@@ -27,6 +27,7 @@ import { withRestartOnlyOf, replacedNext, whileReplacing } from './rollout/repla
 import { withRefusal } from './refusedAction.ts';
 import type { RefusedAction } from './refusedAction.ts';
 import { roll, carriedOverFindings } from './rollout/rolling.ts';
+import { reportForeignMembers } from './scale/foreignMembers.ts';
 import { cancelDecommission, withRefusedDeparture } from './scale/scaleIn.ts';
 import { scale } from './scale/scaling.ts';
 import { situationOf } from './situation.ts';
@@ -62,6 +63,7 @@ export interface PlanInput {
 
 /** The order of a pass: steps that repair come before steps that can block. */
 const STEPS: readonly ((situation: Situation) => Step | null)[] = [
+  reportForeignMembers,
   labelSpare,
   markClaimsStarted,
   forceRecovery,

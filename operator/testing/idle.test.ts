@@ -1,4 +1,4 @@
-/** A cluster in which nothing changes: its nodes are asked, the API server is not. */
+/** A cluster in which nothing changes: its nodes are asked, the API server only for Secrets. */
 import fs from 'node:fs';
 import { expect, test } from '@jest/globals';
 import { NAMESPACE, RESYNC_S, World } from './world.ts';
@@ -8,6 +8,7 @@ const SETTLE_MS = 300_000;
 const IDLE_MS = 120_000;
 /** As long as people wait before they ask why the status does not say what they see. */
 const AGE_MS_MAX = 16_000;
+const SECRETS = ['tls', 'ca', 'access', 'app', 'users', 'users-ledger', 'passwords-ledger'];
 const NONE_SERVES = { status: 'False', reason: 'SegmentsUnavailable' };
 
 function available(world: World): object | undefined {
@@ -15,7 +16,7 @@ function available(world: World): object | undefined {
   return conditions.find(({ type }) => type === 'Available');
 }
 
-test('node state reaches the status promptly, without polling the API server', async () => {
+test('node state reaches the status promptly, and only Secrets are polled', async () => {
   const world = new World();
   world.startOperator('a');
   world.apply(NAME, { replicas: 3 });
@@ -25,7 +26,11 @@ test('node state reaches the status promptly, without polling the API server', a
   await world.run(IDLE_MS);
   const asked = world.server.asked.slice(before);
   const others = asked.filter(({ verb, resource }) => verb !== 'watch' && resource !== 'leases');
-  expect(others).toEqual([]);
+  // The operator may not watch Secrets.
+  expect(new Set(others.map(({ verb, resource, name }) => `${verb} ${resource} ${name}`))).toEqual(
+    new Set(SECRETS.map((name) => `get secrets ${NAME}-${name}`)),
+  );
+  expect(others.length).toBeLessThanOrEqual(SECRETS.length * Math.ceil(IDLE_MS / (RESYNC_S * 800)));
   const nodes = world.kubernetes.nodesOf(NAMESPACE, NAME);
   nodes.unavailable = 2;
   await world.run(AGE_MS_MAX);

@@ -86,7 +86,7 @@ export class ModelKubernetes {
 
   nodesOf(namespace: string, name: string): ModelNodes {
     const key = `${namespace}/${name}`;
-    const nodes = this.#nodes.get(key) ?? new ModelNodes();
+    const nodes = this.#nodes.get(key) ?? new ModelNodes({ namespace, name });
     this.#nodes.set(key, nodes);
     return nodes;
   }

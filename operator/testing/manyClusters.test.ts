@@ -1,4 +1,4 @@
-/** Many clusters under one operator: each is brought up, and none costs anything once it is. */
+/** Many clusters under one operator: each is brought up, and then costs only reads of Secrets. */
 import { describe, expect, test } from '@jest/globals';
 import { effort } from '../../base/testing/effort.ts';
 import { KubeError } from '../kube/api.ts';
@@ -9,10 +9,10 @@ const NAMES = Array.from({ length: effort(5, 20) }, (_, index) => `sea-of-${inde
 const SETTLE_MS = 300_000;
 const IDLE_MS = 300_000;
 /**
- * Children, the two annotations, growth, the beginning, joins and their events, and a status for
- * each step.
+ * Children, Secrets, annotations, the first user, growth, the beginning, joins and their events,
+ * and a status for each step.
  */
-const WRITES_MAX = 60;
+const WRITES_MAX = 70;
 const SCENARIO_MS_MAX = 60_000;
 
 /**
@@ -25,7 +25,7 @@ const WATCH_REQUESTS_MAX = 2 * WATCHES * 2;
 
 describe('two operators with many clusters', () => {
   test(
-    'bring all of them up with few writes, and then request only the lease',
+    'bring all of them up with few writes, and then request only the lease and Secrets',
     async () => {
       const world = new World();
       world.startOperator('a');
@@ -42,7 +42,8 @@ describe('two operators with many clusters', () => {
       const requests = world.server.asked.slice(asked);
       const ofLease = requests.filter(({ resource }) => resource === 'leases');
       expect(ofLease.length).toBeLessThanOrEqual(LEASE_REQUESTS_MAX);
-      const others = requests.filter(({ resource }) => resource !== 'leases');
+      // idle.test.ts counts the reads of Secrets.
+      const others = requests.filter(({ resource }) => !['leases', 'secrets'].includes(resource));
       expect(others.every(({ verb }) => verb === 'watch')).toBe(true);
       expect(others.length).toBeLessThanOrEqual(WATCH_REQUESTS_MAX);
       expect(new Set(NAMES.map((name) => world.clusterOf(name).status?.clusterId)).size).toBe(

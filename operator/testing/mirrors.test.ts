@@ -31,6 +31,7 @@ class MirrorWorld extends World {
     this.startOperator('a');
     this.apply(CLUSTER, spec);
     await this.settle(CLUSTER, 300_000);
+    await this.removeFirstUser(CLUSTER);
     return this;
   }
 

@@ -40,6 +40,8 @@ export class ModelAdmin implements AdminClient {
   readonly unknown = new Map<string, number>();
   /** Those that it has created. */
   readonly users = new Set<string>();
+  /** The verifiers that each cluster has for them. */
+  readonly #verifiers = new Map<ModelNodes | undefined, unknown>();
   /** Called when a node has done what it was asked for, before the answer is on its way. */
   onActed: () => void = () => undefined;
   /** Called when a node has answered a question, before the answer is on its way. */
@@ -96,8 +98,12 @@ export class ModelAdmin implements AdminClient {
     await this.#act('voters', host, ({ nodes }) => nodes.setVoters(metadataVoters, epoch));
   }
 
-  async putUser(host: string, name: string): Promise<void> {
-    await this.#act('users', host, () => {
+  /** As on real nodes, the same verifiers again change nothing. */
+  async putUser(host: string, name: string, verifiers: unknown): Promise<void> {
+    const known = this.#verifiers.get(this.#options.kubernetes.at(host)?.nodes);
+    if (this.users.has(name) && known === verifiers) return;
+    await this.#act('users', host, ({ nodes }) => {
+      this.#verifiers.set(nodes, verifiers);
       this.users.add(name);
       return null;
     });

@@ -44,6 +44,8 @@ describe('operators', () => {
       'Bootstrapping',
       'NodeJoined',
       'NodeJoined',
+      'UserChanged', // the first user's password
+      'UserChanged', // and its ACLs
       'RollStarted',
       'RestartingPod',
       'RestartingPod',

@@ -123,6 +123,7 @@ test('a rolling restart is reported as such, not as a failure', async () => {
   world.apply(NAME, { image: 'better' });
   const why = 'because its template has changed';
   expect(await toldUntilSettled(world)).toEqual([
+    'InProgress: Kubernetes is applying a change',
     `InProgress: restarting sea-3, ${why}`,
     `InProgress: restarting sea-2, ${why}`,
     'InProgress: moving the metadata leadership away from node 1',

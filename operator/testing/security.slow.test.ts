@@ -4,6 +4,7 @@ import { describe, expect, test } from '@jest/globals';
 import { makeCertificate } from '../../base/testing/certificates.ts';
 import { TLS_PORTS, wantedTls } from '../api/security.ts';
 import type { PodTls, TlsMode } from '../api/security.ts';
+import { withSecurityDefaults } from '../api/securityDefaults.ts';
 import type { WalrusClusterSpec } from '../api/walrusCluster.ts';
 import { certificates } from '../desired/certificate.ts';
 import { certificateNames, tlsOfPod } from '../desired/security.ts';
@@ -62,7 +63,7 @@ class SecureWorld extends World {
     await this.run(2000);
     await this.settle(NAME, SETTLE_MS);
     expect(this.breaches).toEqual([]);
-    const wanted = wantedTls(this.clusterOf(NAME));
+    const wanted = wantedTls(withSecurityDefaults(this.clusterOf(NAME)));
     for (const tls of this.tlsOfPods) expect(tls).toEqual(wanted);
   }
 
@@ -105,7 +106,7 @@ describe('TLS', () => {
   test(
     'is enabled, rotated and disabled, and the nodes can always communicate',
     async () => {
-      const world = await SecureWorld.with({});
+      const world = await SecureWorld.with(allPorts('Disabled'));
       const before = JSON.stringify(world.server.find('StatefulSet', NAMESPACE, NAME)?.['spec']);
       await world.change(allPorts('Required'));
       const issuer = makeCertificate({ name: 'another authority' });
@@ -133,7 +134,7 @@ describe('TLS', () => {
   test(
     'stays safe if a change is reverted halfway, or a certificate is missing',
     async () => {
-      const world = await SecureWorld.with({});
+      const world = await SecureWorld.with(allPorts('Disabled'));
       world.apply(NAME, allPorts('Required', { secretName: 'mine' }));
       await world.run(60_000);
       expect(world.tlsOfPods.map(({ nodes }) => nodes)).toEqual([
@@ -231,7 +232,8 @@ test('with access control, the operator has a token and a user of its own', asyn
 });
 
 test('no pod restarts for access control while the operator cannot make its Secret', async () => {
-  const world = await SecureWorld.with({});
+  const world = await SecureWorld.with(allPorts('Disabled'));
+  world.server.remove('Secret', NAMESPACE, `${NAME}-access`);
   const uids = (): readonly string[] => world.server.all('Pod').map(({ metadata }) => metadata.uid);
   const before = uids();
   world.server.put({

@@ -198,6 +198,7 @@ test("the teams' guide works on the README's cluster", async () => {
   world.startOperator('a');
   world.apply('sea', {});
   await world.settle('sea', 300_000);
+  await world.removeFirstUser('sea');
   // The fake API server fills in no defaults.
   const tls = { http: 'Disabled', certificateLifetime: '90d', ...spec.security.tls };
   world.apply('sea', { security: { ...spec.security, tls } as never });

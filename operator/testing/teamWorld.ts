@@ -46,6 +46,7 @@ export class TeamWorld extends World {
     world.apply('sea', { security });
     world.grant({ shop, billing: {} });
     await world.settle('sea', 300_000);
+    await world.removeFirstUser('sea');
     return world;
   }
 

@@ -26,6 +26,7 @@ class UserWorld extends World {
     world.first = world.startOperator('a');
     world.apply(CLUSTER, spec);
     await world.settle(CLUSTER, 5 * MINUTE_MS);
+    await world.removeFirstUser(CLUSTER);
     return world;
   }
 
@@ -372,6 +373,7 @@ test("the operator's own user belongs to no object", async () => {
 
 test('a foreign Secret is not overwritten', async () => {
   const world = await UserWorld.open();
+  world.server.remove('Secret', NAMESPACE, 'sea-users');
   world.putSecret('sea-users', 'theirs');
   const before = world.server.find('Secret', NAMESPACE, 'sea-users');
   world.declare('shop');
@@ -461,6 +463,7 @@ describe('in a restored cluster', () => {
     const labels = claimLabelsOf(world.clusterOf(CLUSTER));
     const metadata = { namespace: NAMESPACE, name: 'sea-users', labels };
     const data = { uids: btoa('{"shop":"gone"}'), clusterId: btoa('original') };
+    world.server.remove('Secret', NAMESPACE, 'sea-users');
     world.server.put({ kind: 'Secret', metadata, data });
     world.declare('shop');
     await world.run(MINUTE_MS);

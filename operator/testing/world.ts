@@ -16,6 +16,7 @@ import {
   operatorOf,
 } from '../api/walrusCluster.ts';
 import type { WalrusCluster } from '../api/walrusCluster.ts';
+import { USER_KIND, firstUserNameOf } from '../api/walrusUser.ts';
 import { Operator, type OperatorOptions } from '../controller/operator.ts';
 import { DATA } from '../desired/names.ts';
 import { isReady } from '../kube/testing/disruption.ts';
@@ -173,6 +174,12 @@ export class World {
       metadata: { namespace: NAMESPACE, name },
       spec: { ...(found?.spec ?? DEFAULT_SPEC), ...spec },
     });
+  }
+
+  /** For tests that count users or ACLs. */
+  async removeFirstUser(name: string): Promise<void> {
+    this.server.remove(USER_KIND, NAMESPACE, firstUserNameOf(name));
+    await this.run(RESYNC_S * 1000);
   }
 
   /** A user's `kubectl annotate`: another installation is to look after it. */

@@ -68,6 +68,7 @@ export const PAGES: Readonly<Record<string, readonly string[]>> = {
   sso: ['identity-providers', 'ingress'],
   'kafka/frameworks/migration': ['kafka-migration'],
   'kafka/frameworks/mirror-maker': ['mirror-maker'],
+  'k8s/readme': ['../README'],
   'k8s/quickstart': ['kubernetes-quickstart'],
   'k8s/monitoring/alerts': ['monitoring'],
   'k8s/pod/service': ['testing-applications'],
@@ -82,6 +83,7 @@ const KUBERNETES_MINUTES_DEFAULT = 4;
 /** `pod/pod` stands for `e2e/pod/pod.e2e.ts`. */
 export const KUBERNETES_MINUTES: Readonly<Record<string, number>> = {
   'kubernetes/autoscaler': 8,
+  'kubernetes/closing': 9,
   'kubernetes/company': 8,
   'kubernetes/core': 7,
   'kubernetes/emptyVolumes': 9,

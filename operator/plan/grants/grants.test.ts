@@ -31,7 +31,8 @@ const READ: AccessRule = {
 
 function clusterWith(grants = [SHOP, BANK], accessControl = 'Enforced'): WalrusCluster {
   const metadata = { namespace: 'ocean', name: 'sea' };
-  return { metadata, spec: { grants, security: { accessControl } } } as unknown as WalrusCluster;
+  const security = { accessControl, tls: { nodes: 'Required' } };
+  return { metadata, spec: { grants, security } } as unknown as WalrusCluster;
 }
 
 /** @param place - `namespace/name`, which is also its UID. */

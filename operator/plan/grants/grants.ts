@@ -5,6 +5,7 @@
 import { ANY } from '../../../base/access/access.ts';
 import type { AccessRule } from '../../../base/access/access.ts';
 import type { Declared } from '../../api/declared.ts';
+import { wantedTls } from '../../api/security.ts';
 import type { WalrusCluster, WalrusClusterSpec } from '../../api/walrusCluster.ts';
 
 export type Grant = NonNullable<WalrusClusterSpec['grants']>[number];
@@ -25,6 +26,15 @@ export function grantOf({ metadata, spec }: WalrusCluster, namespace: string): G
     return 'Grants need spec.security.accessControl: Enforced on the WalrusCluster';
   const isShared = grants.some((other) => other !== grant && overlap(grant, other));
   return isShared ? "The grant's prefixes overlap with those of another namespace" : grant;
+}
+
+/**
+ * Returns why teams get no further user or topic, or null. Whoever joins as a peer bypasses the
+ * ACLs that keep teams apart. What they have stays, because revoking it would not close that port.
+ */
+export function peerProblem(cluster: WalrusCluster): string | null {
+  if (wantedTls(cluster).nodes === 'Required') return null;
+  return 'Grants need authenticated peers: set spec.security.tls.nodes to Required on the WalrusCluster';
 }
 
 function overlap(a: Grant, b: Grant): boolean {

@@ -3,7 +3,14 @@ import { isOfTeam } from '../../api/declared.ts';
 import type { WalrusCluster } from '../../api/walrusCluster.ts';
 import { topicNameOf } from '../../api/walrusTopic.ts';
 import type { WalrusTopic } from '../../api/walrusTopic.ts';
-import { covers, grantOf, madeByOthers, oldestFirst, outsidePrefixes } from './grants.ts';
+import {
+  covers,
+  grantOf,
+  madeByOthers,
+  oldestFirst,
+  outsidePrefixes,
+  peerProblem,
+} from './grants.ts';
 import type { Denials, Grant } from './grants.ts';
 import { findPolicyProblem } from './topicPolicy.ts';
 
@@ -51,7 +58,9 @@ export function admitTopics(
       const problem =
         typeof grant === 'string'
           ? grant
-          : (problemOf(grant, usage, wish) ?? findPolicyProblem(grant, topic, found));
+          : ((usage.has(name) ? null : peerProblem(facts.cluster)) ??
+            problemOf(grant, usage, wish) ??
+            findPolicyProblem(grant, topic, found));
       if (problem !== null) {
         denials.set(topic.metadata.uid, problem);
         continue;

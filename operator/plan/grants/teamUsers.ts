@@ -14,6 +14,7 @@ import {
   madeByOthers,
   oldestFirst,
   outsidePrefixes,
+  peerProblem,
   ruleProblem,
 } from './grants.ts';
 import type { Denials, Grant } from './grants.ts';
@@ -63,7 +64,10 @@ export function admitUsers(facts: TeamFacts, users: readonly WalrusUser[]): Admi
         ? grant
         : (identityProblem(grant, user) ??
           reservation(facts.cluster, reserved, userNameOf(user)) ??
-          (isHolder(user) ? null : newcomerProblem(facts, user, { grant, admitted: owners })));
+          (isHolder(user)
+            ? null
+            : (peerProblem(facts.cluster) ??
+              newcomerProblem(facts, user, { grant, admitted: owners }))));
     if (problem === null) owners.set(userNameOf(user), ownerOf(facts, user));
     else denials.set(user.metadata.uid, problem);
   }

@@ -5,7 +5,7 @@
 import { isMoving } from '../../api/move.ts';
 import { isManagedByHost } from '../../api/placement.ts';
 import { FIRST_ORDINAL } from '../../desired/names.ts';
-import { placesKept } from '../../observe/types.ts';
+import { foreignMembers, placesKept } from '../../observe/members.ts';
 import type { StatefulSetView } from '../../observe/types.ts';
 import { whyDown } from '../causes.ts';
 import { wantedNodes } from '../move/moveState.ts';
@@ -68,7 +68,8 @@ function grow(situation: Situation, statefulSet: StatefulSetView, wanted: number
   if (joining !== undefined) {
     return { ...waitingFor(situation, joining, 'to join'), isAside: true };
   }
-  if (wanted === replicas) return null;
+  // A new pod could get the id of a foreign member, which would then pass for it.
+  if (wanted === replicas || foreignMembers(observed).length > 0) return null;
   const missing = places.find(({ isWhole }) => !isWhole);
   if (missing !== undefined)
     return { ...waitingFor(situation, missing, 'to serve'), isAside: true };

@@ -2,12 +2,7 @@
  * Decides when to issue certificates, tokens and passwords, and validates supplied ones. Pure. CA
  * rotation has two phases: all nodes trust the new CA before it signs a certificate.
  */
-import {
-  certificateSource,
-  hasAccessControl,
-  retainsAuthority,
-  wantedTls,
-} from '../../api/security.ts';
+import { certificateSource, retainsAuthority, wantedTls } from '../../api/security.ts';
 import type { WalrusCluster } from '../../api/walrusCluster.ts';
 import { CERTIFICATE_KIND } from '../../desired/certificate.ts';
 import { durationMs } from '../../desired/duration.ts';
@@ -57,10 +52,9 @@ export function secretOrders(seen: Observed): readonly SecretOrder[] {
   const { metadata, spec } = cluster;
   const isLeftAlone = spec.paused || metadata.deletionTimestamp !== undefined;
   if (isLeftAlone || security.problem !== null || security.foreign.length > 0) return [];
-  const needsAccess = hasAccessControl(cluster) && !security.hasAccess;
   const isOwn = wantedTls(cluster).secretName !== '' && certificateSource(cluster) === 'operator';
   return [
-    ...(needsAccess ? [{ type: 'Access' } as const] : []),
+    ...(security.hasAccess ? [] : [{ type: 'Access' } as const]),
     ...retentionOrders(cluster, security),
     ...(isOwn ? certificateOrders(seen) : []),
     ...bundleOrders(seen),

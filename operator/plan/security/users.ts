@@ -8,6 +8,7 @@ import { ALL_BYTE_UNITS, readQuantity } from '../../../base/text/quantity.ts';
 import { USER_LIMIT_NAMES } from '../../../base/access/userLimits.ts';
 import type { UserLimitName } from '../../../base/access/userLimits.ts';
 import { isOfTeam } from '../../api/declared.ts';
+import { hasAccessControl } from '../../api/security.ts';
 import { toNodeSize } from '../../api/sizes.ts';
 import { UNLIMITED } from '../../api/topicSettings.ts';
 import type { UserJudgement } from '../../api/userReasons.ts';
@@ -74,6 +75,18 @@ export function restrictionOf(change: UserChange | null): UserChange | null {
   return add.length + remove.length + Object.keys(limits).length === 0
     ? null
     : { add, remove, limits };
+}
+
+/** Whether the user declares ACLs that have no effect, because access control is off. */
+export function hasUnenforcedRules(cluster: WalrusCluster, user: WalrusUser): boolean {
+  return !hasAccessControl(cluster) && wantedRules(user).length > 0;
+}
+
+/** Leaves out new ACLs while access control is off, because the nodes reject them. */
+export function acceptedPart(cluster: WalrusCluster, change: UserChange | null): UserChange | null {
+  if (change === null || hasAccessControl(cluster)) return change;
+  const { remove, limits } = change;
+  return remove.length + Object.keys(limits).length === 0 ? null : { add: [], remove, limits };
 }
 
 /** Whether an administrator manages a user by hand for now. */

@@ -84,7 +84,7 @@ export class ModelCluster {
   /** The volume claims are being deleted: they go when the pods are gone. */
   isDroppingVolumes = false;
   nowMs = 1_700_000_000_000;
-  readonly #nodes = new ModelNodes();
+  readonly #nodes = new ModelNodes({ namespace: 'ocean', name: 'sea' });
   #sequence = 0;
   #cluster: WalrusCluster;
   #made: (Pick<WalrusCluster, 'spec' | 'metadata'> & { readonly wanted: Desired }) | null = null;
@@ -371,6 +371,7 @@ export class ModelCluster {
       isUnscheduled: !pod.isStarted && this.#isHostless(pod.ordinal),
       schedulingGates: this.hostlessReason === 'SchedulingGated' ? ['example.com/quota'] : [],
       tls: NO_TLS,
+      access: { mode: 'Disabled', isAuthenticationRequired: false, hasAdminToken: true },
       listeners: [],
       restarts: 0,
       createdAtMs: pod.createdAtMs,

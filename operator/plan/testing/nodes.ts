@@ -121,6 +121,13 @@ export class ModelNodes {
   readonly sole = new ModelSoleReplicas();
   /** False for nodes up to release 0.6.0. */
   canEvacuate = true;
+  /** The ids of members that have joined from outside the StatefulSet. */
+  strangers: readonly number[] = [];
+  readonly #cluster: { readonly namespace: string; readonly name: string };
+
+  constructor(cluster: { readonly namespace: string; readonly name: string }) {
+    this.#cluster = cluster;
+  }
 
   /** Stores segments with three replicas, which are tracked disk by disk from now on. */
   fill(segmentCount: number): ModelRecords {
@@ -352,7 +359,7 @@ export class ModelNodes {
         unavailable: this.unavailable,
         full: this.full,
       },
-      nodes,
+      nodes: [...nodes, ...this.strangers.map((nodeId) => this.#memberStatus(nodeId))],
       ...(this.survey === 'Unsupported' ? {} : { limits: {} }),
       ...(this.survey === 'Done' ? { failureDomains } : {}),
     };
@@ -490,13 +497,16 @@ export class ModelNodes {
   #memberStatus(nodeId: number): MemberStatus {
     const diskId = this.#former.get(nodeId) ?? this.#disks.get(nodeId)?.diskId ?? '';
     const host = this.hosts.get(diskId);
+    const { namespace, name } = this.#cluster;
     return {
       nodeId,
       diskId,
       ...(host === undefined ? {} : { host }),
       zone: '',
       version: '1',
-      peerAddress: '',
+      peerAddress: this.strangers.includes(nodeId)
+        ? '192.0.2.66:6001'
+        : `${name}-${nodeId}.${name}-nodes.${namespace}.svc:6001`,
       clientAddress: '',
       httpAddress: '',
       listeners: this.listeners.get(nodeId) ?? {},

@@ -1,0 +1,39 @@
+/** The user that a new cluster comes with, so that an application can connect (ADR 0550). */
+import { hasAccessControl, retainsAuthority } from '../api/security.ts';
+import { clientDefaultOf } from '../api/securityDefaults.ts';
+import { API_VERSION, GROUP } from '../api/walrusCluster.ts';
+import type { WalrusCluster } from '../api/walrusCluster.ts';
+import { FIRST_USER_LABEL, USER_KIND, firstUserNameOf } from '../api/walrusUser.ts';
+import { child, retained } from './object.ts';
+import type { KubernetesObject } from './types.ts';
+
+/** On the cluster, once the user was created. It may then be changed or deleted permanently. */
+export const FIRST_USER_ANNOTATION = `${GROUP}/first-user`;
+
+/** All data, but neither users, ACLs, quotas nor nodes. */
+const RULES = [
+  ...['Topic', 'Group', 'TransactionalId', 'Subject'].map((resource) => ({
+    resource,
+    name: '*',
+    operations: ['All'],
+    effect: 'Allow',
+  })),
+  { resource: 'Cluster', operations: ['Describe'], effect: 'Allow' },
+];
+
+export function isFirstUserDue(cluster: WalrusCluster): boolean {
+  const { metadata, spec } = cluster;
+  if (spec.paused || metadata.deletionTimestamp !== undefined) return false;
+  const isCreated = metadata.annotations?.[FIRST_USER_ANNOTATION] !== undefined;
+  return !isCreated && clientDefaultOf(cluster) === 'Closed' && hasAccessControl(cluster);
+}
+
+/** Like the CA, it lasts as long as the volumes, so that an application's Secret stays valid. */
+export function firstUser(cluster: WalrusCluster): KubernetesObject {
+  const name = firstUserNameOf(cluster.metadata.name);
+  const spec = { cluster: cluster.metadata.name, rules: RULES, deletionPolicy: 'Delete' };
+  const owned = child(cluster, [API_VERSION, USER_KIND], { name }, { spec });
+  const user = retainsAuthority(cluster) ? retained(cluster, owned) : owned;
+  const labels = { ...user.metadata.labels, [FIRST_USER_LABEL]: 'true' };
+  return { ...user, metadata: { ...user.metadata, labels } };
+}

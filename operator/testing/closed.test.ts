@@ -1,0 +1,216 @@
+/** Whole operators, and the ports of clusters whose manifests say nothing about security. */
+import { describe, expect, test } from '@jest/globals';
+import { CLIENT_DEFAULT_ANNOTATION } from '../api/securityDefaults.ts';
+import { KIND } from '../api/walrusCluster.ts';
+import { USER_KIND } from '../api/walrusUser.ts';
+import { accessOfPod, tlsOfPod } from '../desired/security.ts';
+import { TeamWorld, allow } from './teamWorld.ts';
+import { NAMESPACE } from './world.ts';
+
+const NAME = 'sea';
+const FIRST_USER = `${NAMESPACE}/sea-app`;
+const SETTLE_MS = 900_000;
+const MINUTE_MS = 60_000;
+/** The TLS of the client, peer and http ports, access control, and the admin token. */
+const CLOSED = 'Required Required Optional Enforced token';
+const CLIENTS_OPEN = 'Disabled Required Optional Disabled token';
+const NO_TLS = { clients: 'Disabled', nodes: 'Disabled', http: 'Disabled' } as const;
+
+type Spec = Parameters<TeamWorld['apply']>[1];
+
+class PortsWorld extends TeamWorld {
+  static async create(spec: Spec = {}): Promise<PortsWorld> {
+    const world = new PortsWorld();
+    world.first = world.startOperator('a');
+    await world.change(spec);
+    return world;
+  }
+
+  /** A cluster as an operator of 0.9.0 has left it: without TLS, and without a record. */
+  static async inherit(): Promise<PortsWorld> {
+    const world = new PortsWorld();
+    world.apply(NAME, { security: { tls: { ...NO_TLS, certificateLifetime: '90d' } } });
+    world.record('Open');
+    const former = world.startOperator('former');
+    await world.settle(NAME, SETTLE_MS);
+    world.kill(former);
+    await world.run(1000);
+    world.apply(NAME, { security: {} });
+    world.record(null);
+    return world;
+  }
+
+  /** One entry for each kind of pod. */
+  get ports(): readonly string[] {
+    const all = this.server.all('Pod').map((pod) => {
+      const { clients, nodes, http } = tlsOfPod(pod['spec'] as object);
+      const { mode, hasAdminToken } = accessOfPod(pod['spec'] as object);
+      return `${clients} ${nodes} ${http} ${mode} ${hasAdminToken ? 'token' : 'none'}`;
+    });
+    return [...new Set(all)];
+  }
+
+  condition(wanted = 'PortsClosed'): string {
+    const found = this.clusterOf(NAME).status?.conditions.find(({ type }) => type === wanted);
+    return `${found?.status} ${found?.reason}`;
+  }
+
+  record(value: string | null): void {
+    const others = Object.entries(this.clusterOf(NAME).metadata.annotations ?? {}).filter(
+      ([key]) => key !== CLIENT_DEFAULT_ANNOTATION,
+    );
+    const own = value === null ? {} : { [CLIENT_DEFAULT_ANNOTATION]: value };
+    const annotations = { ...Object.fromEntries(others), ...own };
+    const metadata = { namespace: NAMESPACE, name: NAME, annotations };
+    this.server.put({ kind: KIND, metadata });
+  }
+
+  async change(spec: Spec): Promise<void> {
+    this.apply(NAME, spec);
+    await this.run(2000);
+    await this.settle(NAME, SETTLE_MS);
+    await this.run(MINUTE_MS);
+    expect(this.breaches).toEqual([]);
+  }
+
+  async recreate(): Promise<void> {
+    this.server.remove(KIND, NAMESPACE, NAME);
+    await this.run(2 * MINUTE_MS);
+    await this.change({});
+  }
+}
+
+describe('a new cluster', () => {
+  test('is closed from its first pod, and has a user with a Secret', async () => {
+    const world = await PortsWorld.create();
+    expect([world.ports, world.condition()]).toEqual([[CLOSED], 'True AllClosed']);
+    expect(world.actions).not.toContain('RestartPod');
+    expect(world.says(USER_KIND, FIRST_USER)).toBe('AsDeclared');
+    expect(world.access.passwords.get('sea-app')).toBe(world.passwordIn(NAMESPACE, 'sea-app'));
+    expect(world.access.rules.map((each) => `${each.operation} ${each.resource}`).sort()).toEqual([
+      'All group',
+      'All subject',
+      'All topic',
+      'All transactionalId',
+      'Describe cluster',
+    ]);
+  });
+
+  test('keeps changes to its first user, and does not bring it back', async () => {
+    const world = await PortsWorld.create();
+    await world.declare(USER_KIND, FIRST_USER, allow('Read Topic orders'));
+    await world.run(MINUTE_MS);
+    expect(world.rules).toEqual(['sea-app Read orders']);
+    await world.removeFirstUser(NAME);
+    await world.run(10 * MINUTE_MS);
+    expect([world.server.all(USER_KIND), world.userNames]).toEqual([[], []]);
+  });
+
+  test('gives its first user a Secret, although a backup has brought that user', async () => {
+    const world = new PortsWorld();
+    world.access.passwords.set('sea-app', 'of the original');
+    world.startOperator('a');
+    await world.change({});
+    expect(world.access.passwords.get('sea-app')).toBe(world.passwordIn(NAMESPACE, 'sea-app'));
+  });
+
+  test('opens only its client port with one field, and closes it without', async () => {
+    const world = await PortsWorld.create({ security: { accessControl: 'Disabled' } });
+    expect([world.ports, world.condition()]).toEqual([[CLIENTS_OPEN], 'False ClientPortOpen']);
+    expect(world.server.all(USER_KIND)).toEqual([]);
+    await world.change({ security: {} });
+    expect([world.ports, world.says(USER_KIND, FIRST_USER)]).toEqual([[CLOSED], 'AsDeclared']);
+  });
+
+  test('stays closed if the record is lost', async () => {
+    const world = await PortsWorld.create();
+    world.record(null);
+    await world.change({});
+    expect([world.ports, world.actions.includes('RestartPod')]).toEqual([[CLOSED], false]);
+  });
+
+  test('stays closed over its volumes, with the same password for the application', async () => {
+    const world = await PortsWorld.create();
+    const password = world.passwordIn(NAMESPACE, 'sea-app');
+    await world.recreate();
+    expect([world.ports, world.passwordIn(NAMESPACE, 'sea-app')]).toEqual([[CLOSED], password]);
+    expect(world.access.passwords.get('sea-app')).toBe(password);
+  });
+
+  test.each([1, 2, 3, 4, 5, 6, 7, 8])('is closed after a crash at write %i', async (index) => {
+    const world = new PortsWorld();
+    world.killAfterWrite(index);
+    world.startOperator('a');
+    await world.change({});
+    expect([world.ports, world.says(USER_KIND, FIRST_USER)]).toEqual([[CLOSED], 'AsDeclared']);
+  });
+});
+
+describe('a cluster of an earlier operator', () => {
+  test('gets mTLS between nodes, keeps its client port, and says that this is open', async () => {
+    const world = await PortsWorld.inherit();
+    expect(world.condition()).toBe('False PeerPortOpen');
+    const seen = new Set<string>();
+    world.onWritten = () => world.ports.forEach((each) => seen.add(each));
+    world.startOperator('a');
+    await world.change({});
+    expect([...seen]).toEqual([
+      'Disabled Disabled Disabled Disabled token',
+      'Disabled Optional Optional Disabled token',
+      CLIENTS_OPEN,
+    ]);
+    expect([world.ports, world.condition()]).toEqual([[CLIENTS_OPEN], 'False ClientPortOpen']);
+    expect(world.server.all(USER_KIND)).toEqual([]);
+  });
+
+  test('keeps its client port over its volumes', async () => {
+    const world = await PortsWorld.inherit();
+    world.startOperator('a');
+    await world.change({});
+    await world.recreate();
+    expect(world.ports).toEqual([CLIENTS_OPEN]);
+  });
+});
+
+test('a user with ACLs is not as declared while access control is off', async () => {
+  const world = await PortsWorld.create({ security: { accessControl: 'Disabled' } });
+  expect(await world.declare(USER_KIND, `${NAMESPACE}/plain`)).toBe('AsDeclared');
+  const said = await world.declare(USER_KIND, `${NAMESPACE}/shop`, allow('Read Topic orders'));
+  expect([said.split(' ')[0], world.rules]).toEqual(['NotEnforced', []]);
+  expect(world.userNames).toEqual(['plain', 'shop']);
+  const before = world.writes.length;
+  await world.run(MINUTE_MS);
+  expect(world.writes.slice(before)).toEqual([]);
+  await world.change({ security: { accessControl: 'Log' } });
+  expect(world.says(USER_KIND, `${NAMESPACE}/shop`)).toBe('AsDeclared');
+  expect(world.rules).toContain('shop Read orders');
+});
+
+test('a member from outside is reported, and gets no pod', async () => {
+  const world = await PortsWorld.create();
+  world.nodes.strangers = [4, 9];
+  world.apply(NAME, { replicas: 4 });
+  await world.run(5 * MINUTE_MS);
+  expect([world.server.all('Pod').length, world.condition('ConfigurationValid')]).toEqual([
+    3,
+    'False ForeignMember',
+  ]);
+  world.nodes.strangers = [];
+  await world.change({});
+  expect(world.server.all('Pod')).toHaveLength(4);
+});
+
+test('without mTLS between nodes, teams keep what they have, and get no more', async () => {
+  const world = await TeamWorld.open();
+  await world.declare(USER_KIND, 'shop/shop-a', allow('Read Topic shop-a'));
+  await world.declare('WalrusTopic', 'shop/shop-a');
+  const tls = { nodes: 'Optional', certificateLifetime: '90d' } as const;
+  world.apply(NAME, { security: { accessControl: 'Enforced', tls } });
+  await world.run(2000);
+  await world.settle(NAME, SETTLE_MS);
+  for (const kind of [USER_KIND, 'WalrusTopic']) {
+    expect(await world.declare(kind, 'shop/shop-b')).toMatch(/^NotGranted .*authenticated peers/);
+    expect(world.says(kind, 'shop/shop-a')).toMatch(/^AsDeclared/);
+  }
+  expect([world.rules, world.topicNames]).toEqual([['shop-a Read shop-a'], ['shop-a']]);
+});
