@@ -2,7 +2,7 @@
 import { isWalrusError, WalrusError } from '../../base/errors.ts';
 import { batchSizeOf, validateBatch } from '../../protocol/recordBatch.ts';
 import { ARENA_BYTES, arenaPath } from './geometry.ts';
-import type { BlockRef } from './replicaRecord.ts';
+import type { BlockRef, ReplicaRecord } from './replicaRecord.ts';
 
 /** The log message about damage, and the end of its error's message. */
 export const DAMAGE_EVENT = 'A replica is damaged';
@@ -25,6 +25,14 @@ export interface DamagedSpot {
 export function unreadable(error: unknown): string {
   if (!isWalrusError(error, 'DISK_FAILED')) throw error;
   return `it cannot be read (${error.message})`;
+}
+
+/** Returns where a cursor is in a replica. Without one, that is its start. */
+export function locate(
+  { segmentId, blocks }: ReplicaRecord,
+  { blockIndex, position } = { blockIndex: 0, position: 0 },
+): Pick<DamagedSpot, 'segmentId' | 'block' | 'position'> {
+  return { segmentId, block: blocks[blockIndex], position };
 }
 
 /** Names segment, offset, file and position. */

@@ -10,7 +10,7 @@ import { baseOffsetOf, crcOf, spanOf } from '../../protocol/recordBatch.ts';
 import { checkContent, checkCredentials, checkSize } from './appendChecks.ts';
 import { firstBadHeader } from './blockCheck.ts';
 import { NO_SNAPSHOT } from './catalogRecord.ts';
-import { damageError, firstLost, unreadable } from './damage.ts';
+import { damageError, firstLost, locate, unreadable } from './damage.ts';
 import { Loading } from './deviceReads.ts';
 import { formatDigest } from './digest.ts';
 import { frameBytes, type Frame } from './frame.ts';
@@ -480,14 +480,7 @@ export class StoredReplica implements Replica {
   }
 
   #lost(at: number, cursor?: LogCursor, problem = 'there is no valid frame'): WalrusError {
-    const { record } = this.log;
-    const error = damageError({
-      segmentId: record.segmentId,
-      offset: at,
-      block: record.blocks[cursor?.blockIndex ?? 0],
-      position: cursor?.position ?? 0,
-      problem,
-    });
+    const error = damageError({ ...locate(this.log.record, cursor), offset: at, problem });
     this.#noteDamage(error);
     return error;
   }

@@ -42,8 +42,10 @@ export function withFailures(
 
 /** Replaces the ranges. A share partition without any lacks the field, as in a snapshot. */
 export function withFailedRanges(
-  { failedRanges: _replaced, ...progress }: ShareProgress,
+  progress: ShareProgress,
   ranges: readonly OffsetRange[],
 ): ShareProgress {
-  return ranges.length === 0 ? progress : { ...progress, failedRanges: unite(ranges) };
+  if (ranges.length > 0) return { ...progress, failedRanges: unite(ranges) };
+  const { failedRanges, ...rest } = progress;
+  return failedRanges === undefined ? progress : rest;
 }
