@@ -99,6 +99,8 @@ test.each(CHOICES)('level 10 starts and ends no uploads, with the defaults %j', 
   expect(state.topicDefaults).not.toHaveProperty(['backup.enable']);
   raiseFeatureLevel(state, { type: 'RaiseFeatureLevel', level: 10, boots: [] });
   expect(backedUp()).toEqual(expected);
+  const choices = [...state.topics.keys()].map((name) => settingsOf(state, name)['backup.enable']);
+  expect(choices).toEqual(expected.map(String));
 });
 
 test.each(['false', null])('no node of level 9 is sent backup.enable=%s', (value) => {
