@@ -7,7 +7,6 @@ import { UsageError } from '../parsing/usageError.ts';
 
 const DEFAULTS = {
   leaseName: 'walrus-operator',
-  imageRepository: 'walrus/walrus',
   host: '::',
   port: 8080,
   /** The longest age of a status. Checking costs requests to nodes, but none to the API server. */
@@ -52,8 +51,7 @@ export const operator: CommandBody = {
     'image-repository': {
       kind: 'text',
       value: 'IMAGE',
-      description: 'Image repository for clusters that set only a version.',
-      default: DEFAULTS.imageRepository,
+      description: 'Required: the image repository for clusters that set no image.',
     },
     'runbook-url': {
       kind: 'text',
@@ -126,12 +124,19 @@ function settingsOf(given: Given) {
     ...textIfGiven(given, 'image', 'image'),
     ...textIfGiven(given, 'runbook-url', 'runbookUrl'),
     hasPlatformUserIds: isGiven(given, 'platform-user-ids'),
-    imageRepository: textOr(given, 'image-repository', DEFAULTS.imageRepository),
+    imageRepository: imageRepositoryOf(given),
     host: textOr(given, 'host', DEFAULTS.host),
     port: integerOf(given, 'port') ?? DEFAULTS.port,
     logLevel: level,
     resyncMs: resyncS * 1000,
   };
+}
+
+/** A default would give the clusters' Secrets to whoever controls that name. */
+function imageRepositoryOf(given: Given): string {
+  const repository = textOr(given, 'image-repository', '');
+  if (repository !== '') return repository;
+  throw new UsageError('--image-repository is required, as in registry.example.com/walrus');
 }
 
 function textOr(given: Given, flag: string, otherwise: string): string {
