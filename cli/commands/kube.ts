@@ -1,6 +1,7 @@
 /** `walrus kube ...`, also as `kubectl walrus ...`. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { messageOf } from '../../base/errors.ts';
 import { decodeTextLeniently } from '../../base/text/encoding.ts';
 import { readUserText } from '../../client/io/userFile.ts';
 import type { Asked } from '../../operator/inspect/main.ts';
@@ -8,6 +9,7 @@ import type { ArgumentSpec, CommandBody, FlagSpec, Given } from '../command.ts';
 import { integerOf, isGiven, textOf } from '../command.ts';
 import { podTunnels } from '../podTunnels.ts';
 import { openBrowser, portForward } from '../portForward.ts';
+import { PrivateFiles } from '../privateFiles.ts';
 import { EXIT } from '../output/output.ts';
 
 const PROXY_PORT = 9092;
@@ -117,6 +119,7 @@ export const kubeConsole: CommandBody = {
   },
   notes: [
     'Runs `kubectl port-forward` to a ready node until Ctrl-C. The cluster needs `spec.config.httpApi: true`.',
+    "Signs you in as the cluster's first user, if you may read its Secret. The printed URL then contains the session's token.",
     ACCESS,
   ],
   async run(context) {
@@ -126,12 +129,35 @@ export const kubeConsole: CommandBody = {
       name: context.args[0] ?? null,
       ...whereOf(context),
     });
-    await portForward({ ...target, localPort: integerOf(context, 'port') }, signal, (address) => {
-      const url = `${target.scheme}://${address}/console/`;
+    const files = new PrivateFiles();
+    const signIn = async (address: string): Promise<string> => {
+      if (target.login === null) return '';
+      try {
+        const token = await inspect.openSession(target, address, target.login);
+        return `#token=${encodeURIComponent(token)}`;
+      } catch (error) {
+        output.note(`walrus: cannot sign in as ${target.login.username}: ${messageOf(error)}`);
+        return '';
+      }
+    };
+    const show = async (address: string): Promise<void> => {
+      const fragment = await signIn(address);
+      const url = `${target.scheme}://${address}/console/${fragment}`;
       output.result({ url, pod: target.pod }, `console of ${target.pod}: ${url}`);
-      if (!isGiven(context, 'no-browser'))
-        openBrowser(url, () => output.note('walrus: open this URL in a browser'));
-    });
+      if (isGiven(context, 'no-browser') || signal.aborted) return;
+      // Every user of this machine can read a browser's arguments.
+      const page = `<meta http-equiv="refresh" content="0;url=${url}">`;
+      const opened = fragment === '' ? url : files.write('console.html', page);
+      openBrowser(opened, () => output.note('walrus: open this URL in a browser'));
+    };
+    let shown = Promise.resolve();
+    try {
+      await portForward({ ...target, localPort: integerOf(context, 'port') }, signal, (address) => {
+        shown = show(address);
+      });
+    } finally {
+      await shown.finally(() => files.remove());
+    }
     return undefined;
   },
 };
@@ -150,6 +176,7 @@ export const kubeProxy: CommandBody = {
   },
   notes: [
     'Listens on 127.0.0.1 until Ctrl-C, and reaches each node with `kubectl port-forward`. Clients connect without TLS, and authenticate with their own SASL credentials.',
+    "If you may read the Secret of the cluster's first user, it writes client properties for that user to temporary files, and prints their paths.",
     'Nodes with TLS are verified with the CA in their Secret, unless you pass `--tls-ca-file`.',
     ACCESS,
   ],
@@ -162,6 +189,7 @@ export const kubeProxy: CommandBody = {
     const target = await inspect.kubeProxy(asked, ca);
     const ended = new AbortController();
     const tunnelTo = podTunnels(target, AbortSignal.any([signal, ended.signal]));
+    const files = new PrivateFiles();
     let lastProblem = '';
     const proxy = new inspect.KafkaProxy({
       ...target,
@@ -175,8 +203,14 @@ export const kubeProxy: CommandBody = {
       const bootstrapServers = await proxy.start(integerOf(context, 'port') ?? PROXY_PORT);
       output.result({ bootstrapServers }, `bootstrap.servers=${bootstrapServers}`);
       output.note('walrus: use security.protocol=SASL_PLAINTEXT, or PLAINTEXT without a user');
+      if (target.login !== null) {
+        const texts = inspect.clientProperties({ address: bootstrapServers, ca: '' }, target.login);
+        for (const [name, text] of Object.entries(texts))
+          output.note(`walrus: to connect as ${target.login.username}: ${files.write(name, text)}`);
+      }
       if (!signal.aborted) await once(signal, 'abort');
     } finally {
+      files.remove();
       proxy.close();
       ended.abort();
     }

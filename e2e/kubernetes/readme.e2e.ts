@@ -108,6 +108,15 @@ test('the plugin works without a further step', async () => {
   );
 });
 
+test("kcat reads through the proxy with the first user's file, and not without it", async () => {
+  const [, address = '', file = ''] = await shell.start(
+    'kubectl walrus proxy --port 0',
+    /^(?=.*?servers=(\S+))(?=.*? (\S+librdkafka\.properties))/s,
+  );
+  expect(await shell.run(`kcat -F ${file} -C -e -t greetings`)).toContain('hello');
+  await expect(shell.run(`kcat -L -m 2 -b ${address}`)).rejects.toThrow('Failed to acquire');
+});
+
 test('applied again over its volumes, it is still closed, and the Secret still works', async () => {
   const password = await secret('password');
   await shell.run('kubectl delete job/hello wc/walrus --cascade=foreground');
@@ -119,4 +128,18 @@ test('applied again over its volumes, it is still closed, and the Secret still w
     password,
   ]);
   expect(await walrus.reason('PortsClosed')).toBe('AllClosed');
+});
+
+test('the console opens signed in, and the HTTP API is closed without that', async () => {
+  const before = await walrus.uids();
+  await walrus.patch({ config: { httpApi: true } });
+  await walrus.replaced(before);
+  await walrus.whole();
+  const [, origin = '', token = ''] = await shell.start(
+    'kubectl walrus console',
+    /(http:\S+)\/console\/#token=(\S+)/,
+  );
+  const headers = { authorization: `Bearer ${decodeURIComponent(token)}` };
+  expect(await (await fetch(`${origin}/api/v1/topics`, { headers })).text()).toContain('greetings');
+  expect((await fetch(`${origin}/api/v1/topics`)).status).toBe(401);
 });

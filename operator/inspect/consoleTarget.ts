@@ -1,5 +1,6 @@
 /** Chooses the pod whose console `walrus kube console` opens. Pure. */
 import { HTTP_PORT, kubectl } from '../desired/names.ts';
+import { serverNameOf } from '../desired/security.ts';
 import type { Findings } from './findings.ts';
 
 export interface ConsoleTarget {
@@ -7,6 +8,8 @@ export interface ConsoleTarget {
   readonly pod: string;
   readonly port: number;
   readonly scheme: 'http' | 'https';
+  /** The name in the node's certificate. */
+  readonly serverName: string;
 }
 
 /** @throws {Error} with what to do. */
@@ -31,5 +34,6 @@ export function consoleTarget({ cluster, pods }: Findings): ConsoleTarget {
     pod: pod.name,
     port: HTTP_PORT,
     scheme: pod.tls.http === 'Required' ? 'https' : 'http',
+    serverName: serverNameOf(cluster),
   };
 }

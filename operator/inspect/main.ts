@@ -14,12 +14,16 @@ import { findCluster, isChoice } from './findCluster.ts';
 import type { Question } from './findCluster.ts';
 import { findingsOf } from './findings.ts';
 import type { Findings } from './findings.ts';
+import { readFirstLogin } from './firstLogin.ts';
+import type { Login } from './firstLogin.ts';
 import { statusText } from './statusText.ts';
 import { consoleTarget } from './consoleTarget.ts';
 import type { ConsoleTarget } from './consoleTarget.ts';
 import { proxyTarget } from './proxy/proxyTarget.ts';
 import type { ProxyTarget } from './proxy/proxyTarget.ts';
 
+export { clientProperties } from '../desired/clientProperties.ts';
+export { openSession } from './consoleSession.ts';
 export { KafkaProxy } from './proxy/kafkaProxy.ts';
 
 const FILE_MODE = 0o600;
@@ -32,6 +36,7 @@ export interface Asked extends KubeChoice {
 }
 
 type Pinned = Pick<Connected, 'kubectlFlags'>;
+type Reached = Pinned & { readonly login: Login | null };
 
 export interface KubeStatus {
   /** For programs. */
@@ -86,19 +91,21 @@ export async function kubeBundle(
 }
 
 /** Finds a pod that serves the console. @throws {Error} with what to do. */
-export async function kubeConsole(asked: Asked): Promise<ConsoleTarget & Pinned> {
-  return await withApi(asked, async (api, question, pinned) => ({
-    ...consoleTarget(await findingsFor(api, question)),
-    ...pinned,
-  }));
+export async function kubeConsole(asked: Asked): Promise<ConsoleTarget & Reached> {
+  return await withApi(asked, async (api, question, pinned) => {
+    const findings = await findingsFor(api, question);
+    const target = consoleTarget(findings);
+    return { ...target, ...pinned, login: await readFirstLogin(api, findings.cluster) };
+  });
 }
 
 /** @param ca - null: from the nodes' Secret. @throws {Error} with what to do. */
-export async function kubeProxy(asked: Asked, ca: string | null): Promise<ProxyTarget & Pinned> {
-  return await withApi(asked, async (api, question, pinned) => ({
-    ...(await proxyTarget(api, await findingsFor(api, question), ca)),
-    ...pinned,
-  }));
+export async function kubeProxy(asked: Asked, ca: string | null): Promise<ProxyTarget & Reached> {
+  return await withApi(asked, async (api, question, pinned) => {
+    const findings = await findingsFor(api, question);
+    const target = await proxyTarget(api, findings, ca);
+    return { ...target, ...pinned, login: await readFirstLogin(api, findings.cluster) };
+  });
 }
 
 /** Gathering takes a while, so mistakes are reported before it. */

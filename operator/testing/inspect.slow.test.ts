@@ -1,6 +1,9 @@
 /** `walrus kube status` and `walrus kube bundle`, with a kubeconfig and an API server on a port. */
 import { execFile } from 'node:child_process';
+import { once } from 'node:events';
 import fs from 'node:fs';
+import http from 'node:http';
+import type { AddressInfo } from 'node:net';
 import os from 'node:os';
 import path from 'node:path';
 import process from 'node:process';
@@ -44,6 +47,7 @@ beforeAll(async () => {
   world.startOperator('a');
   world.apply(NAME, { replicas: 3, config: { httpApi: true } });
   await world.settle(NAME, 5 * MINUTE_MS);
+  await world.run(MINUTE_MS); // for the first user
   const state = { waiting: { reason: 'CrashLoopBackOff' } };
   world.kubernetes.statuses.set(`${NAME}-3`, {
     phase: 'Running',
@@ -131,18 +135,51 @@ test(
   TEST_MS_MAX,
 );
 
-test('the console is forwarded from a ready pod, and opened', async () => {
+/** Runs `console` with a node that answers a sign-in like this. */
+async function openConsole(
+  answer: object,
+): Promise<{ said: string; sent: string; opened: string }> {
+  let sent = '';
+  const node = http.createServer((request, response) => {
+    request.on('data', (chunk) => (sent += String(chunk)));
+    request.on('end', () => response.end(JSON.stringify(answer)));
+  });
+  await once(node.listen(0, '127.0.0.1'), 'listening');
+  const { port } = node.address() as AddressInfo;
   const script = (name: string, text: string) =>
     fs.writeFileSync(path.join(folder, name), `#!/bin/sh\n${text}\n`, { mode: 0o755 });
-  script('browser', 'echo "$1" >opened');
+  fs.rmSync(path.join(folder, 'opened'), { force: true });
+  script(
+    'browser',
+    '{ echo "$1"; [ ! -f "$1" ] || /bin/cat "$1"; } >opening; /bin/mv opening opened',
+  );
   script(
     'kubectl',
-    'echo "Forwarding from 127.0.0.1:7 -> 9191"; until [ -s opened ]; do /bin/sleep 0.05; done; echo "$@" >&2; exit 1',
+    `echo "Forwarding from 127.0.0.1:${port} -> 9191"; until [ -s opened ]; do /bin/sleep 0.05; done; echo "$@" >&2; exit 1`,
   );
-  expect(await kube('console', NAME)).toMatch(
-    /^console of sea-[12]: [^]*has ended: port-forward --context=k --server=\S+ --address 127.0.0.1 -n ocean pod\/sea-[12] :9191/,
+  const said = await kube('console', NAME);
+  await once(node.close(), 'close');
+  return { said, sent, opened: fs.readFileSync(path.join(folder, 'opened'), 'utf8') };
+}
+
+test('the console is forwarded from a ready pod, and opened as the first user', async () => {
+  const { said, sent, opened } = await openConsole({ token: 'a+b' });
+  expect(said).toMatch(
+    /^console of sea-[12]: \S+#token=a%2Bb\n[^]*has ended: port-forward --context=k --server=\S+ --address 127.0.0.1 -n ocean pod\/sea-[12] :9191/,
   );
-  expect(fs.readFileSync(path.join(folder, 'opened'), 'utf8')).toBe(
-    'http://127.0.0.1:7/console/\n',
-  );
+  const password = world.users.of(world.kubernetes.nodesOf('ocean', NAME)).passwords.get('sea-app');
+  expect(JSON.parse(sent)).toEqual({ user: 'sea-app', password });
+  // The browser's argument is a file without the token, which is gone afterwards.
+  const [file = '', page] = opened.split('\n');
+  expect([file, page, fs.existsSync(file)]).toEqual([
+    expect.stringMatching(/^\/[^#]+\.html$/),
+    expect.stringContaining('/console/#token=a%2Bb'),
+    false,
+  ]);
+});
+
+test('the console opens all the same if the first user is rejected', async () => {
+  const { said, opened } = await openConsole({ message: 'Wrong password' });
+  expect(said).toContain('cannot sign in as sea-app: Wrong password');
+  expect(opened).toMatch(/^http:\/\/127\.0\.0\.1:\d+\/console\/\n$/);
 });
