@@ -7,21 +7,6 @@ import { mapAtOnce } from '../../base/scheduling/atOnce.ts';
 
 const REQUESTS_AT_ONCE_MAX = 16;
 
-/** @param consequence - What the command means for members. */
-export async function memberEffects(
-  admin: Admin,
-  group: string,
-  consequence: string,
-): Promise<string[]> {
-  const { members } = await admin.describeConsumerGroup(group);
-  if (members?.length === 0) return [];
-  const state =
-    members === undefined
-      ? 'may have members (its coordinator did not say)'
-      : `has ${counted(members.length, 'member')}`;
-  return [`group ${quoted(group)} ${state}: ${consequence}`];
-}
-
 /** Besides its progress, a deleted queue loses its backlog. */
 export async function queueDeletionEffects(admin: Admin, queue: string): Promise<string[]> {
   const { partitions } = await admin.describeQueue(queue);

@@ -9,6 +9,7 @@ import { startCluster } from 'walrus/testing';
 
 const COUNTER = fileURLToPath(new URL('counter.mjs', import.meta.url));
 const KILL_COUNT = 3;
+const SLOW_TRANSACTION_MS = 15_000;
 
 test('counts each order once through kills and handovers', { timeout: 280_000 }, async (t) => {
   const compacted = { name: 'counts', configs: { 'cleanup.policy': 'compact' } };
@@ -65,6 +66,15 @@ test('counts each order once through kills and handovers', { timeout: 280_000 },
     });
     await end(child, 'SIGKILL');
   }
+
+  // A handover while the last counts are behind somebody else's open transaction.
+  const slow = client.transaction(async (tx) => {
+    await tx.send('counts', { key: 'unrelated', value: '0' });
+    await sleep(SLOW_TRANSACTION_MS);
+  });
+  await orderUntil(hasOpenTransaction);
+  for (let run = 0; run < 2; run += 1) assert.equal(await end(await start(), 'SIGTERM'), 0);
+  await slow;
 
   // Each kill leaves a transaction open. One successor commits behind it, and hands over to another.
   for (let kill = 0; kill < KILL_COUNT; kill += 1) {
