@@ -43,6 +43,8 @@ test('a WalrusCluster can set every node setting, except those that are listed h
       'tlsKeyFile',
       // The default, so that it is not in the pod template:
       'schemaRegistryPort',
+      // Not offered yet:
+      'allowWeakerAccessControl',
       // From K8S_NODE_NAME:
       'host',
     ].sort(),

@@ -35,6 +35,7 @@ import { watchEventLoop } from './io/eventLoopSampler.ts';
 import { PrometheusMetrics, addProcessMetrics } from './io/metrics.ts';
 import { nativeEncoders } from './io/encoders.ts';
 import { installNativeCrc32c } from './io/nativeCrc32c.ts';
+import { peerSecretsOf } from './io/peerSecrets.ts';
 import { keepLoopsOptimized } from './io/v8Tuning.ts';
 import { RealClock, cpuMs } from './io/realClock.ts';
 import { ThreadedDisk } from './io/diskThread.ts';
@@ -185,6 +186,7 @@ class NodeProcess implements RunningNode, AdminNode {
       logger,
       buffers: this.#buffers,
       maxQueueBytes: settings.maxPeerQueueBytes,
+      secrets: peerSecretsOf(settings, logger),
       onDropped: () => this.#metrics.peerMessageDropped(),
       local: () => ({
         clusterId: this.clusterId,

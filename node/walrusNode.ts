@@ -25,6 +25,8 @@ import { CLUSTER_INFO } from '../protocol/peer/requests.ts';
 import { remoteAccess } from './tiering/remoteAccess.ts';
 import { restoreIfNew } from './restore/backupRestore.ts';
 import { RestoreProgress } from './restore/restoreProgress.ts';
+import { OPEN_ACCESS } from './config/accessMode.ts';
+import { AccessModeWatch } from './start/accessModeWatch.ts';
 import { BootAdmission, serveBoots } from './start/bootAdmission.ts';
 import { ClusterEntry, isBootRegistered, onceRegistered } from './start/clusterEntry.ts';
 import type { NodeParts } from './start/nodeParts.ts';
@@ -111,6 +113,7 @@ export class WalrusNode {
   readonly #generationWatch: GenerationWatch;
   readonly #stateMachine: MetadataStateMachine;
   readonly #founding: FoundingCheck;
+  readonly #accessMode: AccessModeWatch;
   #parts: NodeParts | null = null;
   #isStopped = false;
   #isRegistered = false;
@@ -127,6 +130,7 @@ export class WalrusNode {
     this.#world = world;
     this.#stateMachine = stateMachine;
     this.restoring = new RestoreProgress(world);
+    this.#accessMode = new AccessModeWatch(options.access ?? OPEN_ACCESS, world);
     const { clock, disk, random, logger, transport, buffers } = world;
     const self = { nodeId: options.nodeId, address: options.addresses.peer };
     const isAllowed = (): boolean => supports(stateMachine.metadata, 'bundledMessages');
@@ -166,6 +170,7 @@ export class WalrusNode {
         this.#generationWatch.meet(peer);
       },
       allowsReceipts: () => supports(stateMachine.metadata, 'connectionReceipts'),
+      isUpgrading: () => this.#accessMode.isUpgrading,
     });
     const parts = (): NodeParts | null => this.#parts;
     const pause = (ms: number): Promise<void> => entry.pause(ms);
@@ -237,6 +242,7 @@ export class WalrusNode {
    *   SHUTTING_DOWN ...
    */
   async start(onOpened: (parts: NodeParts) => void = () => undefined): Promise<void> {
+    this.#accessMode.checkDisk();
     const isCreator = await this.#preparation.prepare();
     const worldWithPause = { ...this.#world, pause: (ms: number) => this.#entry.pause(ms) };
     const restoreWorld = { ...worldWithPause, progress: this.restoring };
@@ -248,6 +254,7 @@ export class WalrusNode {
     this.#parts = parts;
     // Old metadata would bring back replicas whose deletion this disk has already confirmed.
     parts.repair.hold(true);
+    this.#accessMode.follow(parts);
     onOpened(parts);
     this.#rpc.open();
     parts.admission.start();

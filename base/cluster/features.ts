@@ -131,6 +131,10 @@ export const FEATURES = {
   blockSizes: 10,
   /** A forwarded batch can ask for the ack quorum without `min.insync.replicas`. */
   majorityAcks: 10,
+  /** The metadata records how the cluster is secured, and all nodes can answer a challenge. */
+  accessModes: 10,
+  /** An ACL that allows `*` does not cover anonymous clients. */
+  explicitAnonymousAcls: 10,
 } as const;
 
 export type Feature = keyof typeof FEATURES;

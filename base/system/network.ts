@@ -116,7 +116,7 @@ export interface Network {
 export interface PeerTransport {
   /** Sets the id for handshakes, and who hears of peers with another one. */
   setMembership?(membership: PeerMembership): void;
-  /** Closes incoming connections whose handshake would fail now that the id has changed. */
+  /** Closes the connections whose handshake would fail now, as after a change of the id. */
   dropForeignPeers?(): void;
   /**
    * Sends a message to the node at a peer address. It is silently dropped if the peer's queue is
@@ -160,6 +160,8 @@ export interface PeerMembership {
   onMismatch(peer: ForeignPeer): void;
   /** Whether all nodes understand the request for receipts (node/peers/receipts.ts). */
   allowsReceipts(): boolean;
+  /** Whether members may still run a release that cannot answer a challenge. */
+  isUpgrading(): boolean;
 }
 
 /** How well a node's generation of its cluster works (node/peers/rivalry.ts). */

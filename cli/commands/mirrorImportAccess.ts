@@ -46,7 +46,7 @@ export const mirrorImportAccess: CommandBody = {
   },
   hints: SOURCE_HINTS,
   notes: [
-    'The imported ACLs allow nothing that the source denies. Nothing is removed, so it is safe to repeat. ACLs are enforced only with --access-control on at the nodes.',
+    'The imported ACLs allow nothing that the source denies. Nothing is removed, so it is safe to repeat. The nodes need --access-control log to accept ACLs, and on to enforce them.',
     'Host ACLs assume that the nodes see the same client addresses as the brokers did.',
   ],
   async run(context) {

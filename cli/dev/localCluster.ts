@@ -15,6 +15,7 @@ import { assertDefined } from '../../base/assert.ts';
 import type { LivenessView } from '../../node/main.ts';
 import { NodeProcess } from './nodeProcess.ts';
 import type { EndSignal, NodeExit } from './nodeProcess.ts';
+import { TOKEN_FILE } from './nodeSetup.ts';
 import type { NodeSetup } from './nodeSetup.ts';
 import { nodeState } from './nodeState.ts';
 import { HOST } from './portBlock.ts';
@@ -22,7 +23,7 @@ import type { NodePorts } from './ports.ts';
 
 const CREATED_FILE = 'cluster-created';
 const CLUSTER_ID_FILE = 'cluster-id';
-const CLUSTER_ID_BYTES = 16;
+const ID_BYTES = 16;
 const REGISTRY_PORT_FLAG = '--schema-registry-port';
 const POLL_MS = 10;
 /** The numbers of voters that a new cluster may have, the highest first. */
@@ -62,7 +63,7 @@ export class LocalCluster {
     this.#options = options;
     this.ids = options.ports.map((_, index) => index + 1);
     this.addresses = options.ports.map(({ client }) => `${HOST}:${client}`);
-    this.#clusterId = clusterIdIn(options.directory);
+    this.#clusterId = keepRandomId(path.join(options.directory, CLUSTER_ID_FILE));
   }
 
   portsOf(id: number): NodePorts {
@@ -114,6 +115,8 @@ export class LocalCluster {
     const registryPort = registryPorts[id - 1];
     const own = this.portsOf(id);
     const others = ports.filter((each) => each !== own).map(({ peer }) => `${HOST}:${peer}`);
+    const tokenFile = path.join(directory, TOKEN_FILE);
+    if (this.setup.needsToken) keepRandomId(tokenFile);
     const creates = id === 1 && !hasCluster(directory);
     return [
       ['--node-id', String(id)],
@@ -124,6 +127,7 @@ export class LocalCluster {
       ['--peer-port', String(own.peer)],
       ['--http-port', String(own.http)],
       creates || others.length === 0 ? [] : ['--join', others.join(',')],
+      this.setup.needsToken ? ['--admin-token-file', tokenFile] : [],
       withoutFlag(this.setup.flags, REGISTRY_PORT_FLAG),
       registryPort === undefined ? [] : [REGISTRY_PORT_FLAG, String(registryPort)],
     ].flat();
@@ -209,12 +213,12 @@ function readIfExists(file: string): string {
   return fs.existsSync(file) ? fs.readFileSync(file, 'utf8') : '';
 }
 
-function clusterIdIn(directory: string): string {
-  const file = path.join(directory, CLUSTER_ID_FILE);
+/** Returns the random id in a file, which it creates if needed. */
+function keepRandomId(file: string): string {
   // It is empty if writing it was interrupted, and then no node has started.
   const known = readIfExists(file).trim();
   if (known !== '') return known;
-  const clusterId = randomBytes(CLUSTER_ID_BYTES).toString('hex');
-  fs.writeFileSync(file, clusterId);
-  return clusterId;
+  const id = randomBytes(ID_BYTES).toString('hex');
+  fs.writeFileSync(file, id, { mode: 0o600 });
+  return id;
 }

@@ -1,5 +1,6 @@
 /** The settings that all nodes of a local cluster share. */
 import { WalrusError } from '../../base/errors.ts';
+import { requiresPeerSecret } from '../../node/config/accessMode.ts';
 import { flagsOf } from '../../node/config/settings.ts';
 import type { NodeSettings, SettingName } from '../../node/config/settings.ts';
 import { readNodeConfig } from '../input/nodeConfig.ts';
@@ -19,6 +20,9 @@ const DEVELOPMENT_DEFAULTS: SettingValues = {
   shutdownTimeout: '3s',
 };
 
+/** In the cluster's directory. */
+export const TOKEN_FILE = 'admin-token';
+
 export interface NodeSetup {
   readonly flags: readonly string[];
   readonly env: NodeJS.ProcessEnv;
@@ -26,6 +30,8 @@ export interface NodeSetup {
   readonly settings: NodeSettings;
   /** The schema registry's port on node 1, if the user has set one. */
   readonly registryPort: number | undefined;
+  /** The nodes are secured, and the user has given them no way to authenticate each other. */
+  readonly needsToken: boolean;
 }
 
 /** Writes settings as flags of the form `--name=value`. */
@@ -48,13 +54,20 @@ export async function nodeSetupOf(
     ([name]) => sources[name as SettingName] === 'default',
   );
   const flags = [...given, ...toFlags(Object.fromEntries(defaults))];
-  // Each node gets its own ports later.
-  const anyPorts = toFlags({ clientPort: 0, peerPort: 0, httpPort: 0 });
-  const { settings, errors } = await readNodeConfig([...flags, ...anyPorts], env);
+  const needsToken = requiresPeerSecret(chosen) && chosen.adminTokenFile === '';
+  // Each node gets its own ports later, and the cluster its token.
+  const later = toFlags({
+    clientPort: 0,
+    peerPort: 0,
+    httpPort: 0,
+    ...(needsToken && { adminTokenFile: TOKEN_FILE }),
+  });
+  const { settings, errors } = await readNodeConfig([...flags, ...later], env);
   if (errors.length > 0)
     throw new WalrusError('INVALID_CONFIG', errors.map(({ message }) => message).join('; '));
   const isPortSet = sources.schemaRegistryPort !== 'default' && chosen.schemaRegistryPort !== 0;
-  return { flags, env, settings, registryPort: isPortSet ? chosen.schemaRegistryPort : undefined };
+  const registryPort = isPortSet ? chosen.schemaRegistryPort : undefined;
+  return { flags, env, settings, registryPort, needsToken };
 }
 
 /** Returns a setup that lets anonymous plaintext clients do anything; null if this one does. */
@@ -70,6 +83,7 @@ export function unsecured(setup: NodeSetup): NodeSetup | null {
   const replaced = new Set(open.map((flag) => flag.split('=')[0]));
   return {
     ...setup,
+    needsToken: false,
     flags: [...setup.flags.filter((flag) => !replaced.has(flag.split('=')[0])), ...open],
   };
 }

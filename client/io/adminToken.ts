@@ -3,6 +3,9 @@ import process from 'node:process';
 import { WalrusError } from '../../base/errors.ts';
 import { fileProblem, readUserTextSync } from './userFile.ts';
 
+/** A rotation needs two. */
+const TOKEN_COUNT_MAX = 4;
+
 /**
  * The header of a request to the admin API. The file is read each time, so that a new token needs
  * no restart.
@@ -14,14 +17,29 @@ export function adminTokenHeader(env = process.env): Readonly<Record<string, str
   const file = env['WALRUS_ADMIN_TOKEN_FILE'] ?? '';
   if (token === '' && file === '') return {};
   // Not Authorization: a proxy, such as the API server of Kubernetes, keeps that for itself.
-  return { 'x-walrus-admin-token': token === '' ? tokenIn(file) : token };
+  return { 'x-walrus-admin-token': token === '' ? readAdminTokens(file)[0] : token };
 }
 
-function tokenIn(file: string): string {
-  try {
-    return readUserTextSync(file).trim();
-  } catch (cause) {
-    const message = `Cannot read the token for the admin API from ${file}: ${fileProblem(cause)}`;
+/**
+ * Reads a file with one token on each line. Nodes accept all of them, and clients send the first.
+ * @throws {WalrusError} INVALID_CONFIG
+ */
+export function readAdminTokens(file: string): readonly [string, ...string[]] {
+  const fail = (why: string, cause?: unknown): never => {
+    const message = `Cannot read the token for the admin API from ${file}: ${why}`;
     throw new WalrusError('INVALID_CONFIG', message, { cause });
+  };
+  let text: string;
+  try {
+    text = readUserTextSync(file);
+  } catch (cause) {
+    return fail(fileProblem(cause), cause);
   }
+  const [first, ...others] = text
+    .split('\n')
+    .map((line) => line.trim())
+    .filter((line) => line !== '');
+  if (first === undefined) return fail('the file is empty');
+  if (others.length >= TOKEN_COUNT_MAX) return fail(`it has more than ${TOKEN_COUNT_MAX} lines`);
+  return [first, ...others];
 }

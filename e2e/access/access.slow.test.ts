@@ -56,7 +56,7 @@ test(
       return `${code} ${out}${err}`.trim();
     };
 
-    await start();
+    await start('--access-control', 'log');
     await waitFor('it takes users', WAIT_MS_MAX, async () =>
       (await run(`user create ann --new-password-file ${passwordFile}`)).startsWith('0'),
     );

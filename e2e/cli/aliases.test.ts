@@ -11,7 +11,7 @@ let client: Api.Client;
 let admin: Api.Admin;
 
 beforeAll(async () => {
-  cluster = await startCluster({ settings: { maxSegmentEntries: 77 } });
+  cluster = await startCluster({ settings: { maxSegmentEntries: 77, accessControl: 'log' } });
   client = await connect({ addresses: cluster.addresses });
   ({ admin } = client);
   await run('topic create t --replicas 1');

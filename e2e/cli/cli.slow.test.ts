@@ -51,7 +51,7 @@ beforeAll(async () => {
   shared = await Cluster.start({
     nodesCount: 1,
     directory: sharedDirectory,
-    settings: ['--max-frame-bytes', '64KiB'],
+    settings: ['--max-frame-bytes', '64KiB', '--access-control', 'log'],
   });
   [address = ''] = shared.addresses;
 }, TEST_MS_MAX);

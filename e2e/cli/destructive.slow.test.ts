@@ -16,7 +16,7 @@ jest.setTimeout(LIMIT_MS);
 let node: SingleNode;
 let client: Client;
 beforeAll(async () => {
-  node = await startNode([]);
+  node = await startNode(['--access-control', 'log']);
   client = await connect({ addresses: [node.address] });
 });
 afterAll(async () => {

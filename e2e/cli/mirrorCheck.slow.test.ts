@@ -20,7 +20,11 @@ afterAll(async () => {
 
 async function start(): Promise<Cluster> {
   const directory = fs.mkdtempSync(path.join(root, 'cluster-'));
-  const cluster = await Cluster.start({ nodesCount: 1, directory });
+  const cluster = await Cluster.start({
+    nodesCount: 1,
+    directory,
+    settings: ['--access-control', 'log'],
+  });
   clusters.push(cluster);
   await reachLevel(cluster);
   return cluster;

@@ -31,7 +31,11 @@ function fileWith(text: string): string {
 
 beforeAll(async () => {
   directory = fs.mkdtempSync(path.join(os.tmpdir(), 'walrus-transactions-'));
-  cluster = await Cluster.start({ nodesCount: 1, directory });
+  cluster = await Cluster.start({
+    nodesCount: 1,
+    directory,
+    settings: ['--access-control', 'log'],
+  });
   client = await connect({ addresses: cluster.addresses });
 });
 afterAll(async () => {

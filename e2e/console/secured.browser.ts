@@ -4,6 +4,7 @@ import path from 'node:path';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { makeCertificate, writeCertificate } from '../../base/testing/certificates.ts';
 import { TestIssuer } from '../../node/io/oidc/testing/testIssuer.ts';
+import { writeAdminToken } from '../launcher/adminToken.ts';
 import { logWith } from '../launcher/logs.ts';
 import { Site } from './testing/site.ts';
 
@@ -25,7 +26,7 @@ beforeAll(async () => {
     `--access-control on --super-users root --audit-file ${auditFile()} --http-tls optional --tls-cert-file ${certFile} --tls-key-file ${keyFile}`.split(
       ' ',
     );
-  extra.push('--oidc-issuers', (await sso.start()).setting());
+  extra.push('--oidc-issuers', (await sso.start()).setting(), ...writeAdminToken(directory));
   await Promise.all(cluster.nodes.map((node) => node.kill()));
   for (const node of cluster.nodes) cluster.startNode(node, { extra });
   await cluster.waitUntilReady();

@@ -1,4 +1,5 @@
 /** How the Kafka suites configure Walrus and Kafka. */
+import { writeAdminToken } from '../launcher/adminToken.ts';
 import { Cluster } from '../launcher/cluster.ts';
 import { reachLevel } from '../chaos/upgrade.ts';
 import { KafkaCluster, NO_DELAYS, placeOnLoopback } from '../launcher/kafkaCluster.ts';
@@ -58,6 +59,7 @@ export async function startWalrus(
       autoCreate ? ['--auto-create-topics'] : [],
       // An overloaded host must not look like a node failure. Kafka's default is 9 seconds.
       ['--session-timeout', '10s'],
+      settings.includes('--access-control') ? writeAdminToken(directory) : [],
       settings,
     ].flat(),
   });

@@ -34,7 +34,7 @@ function testAt(names: string, max: number, body: () => Promise<void>): void {
         nodesCount: 4,
         directory,
         command,
-        settings: ['--max-segment-entries', '1'],
+        settings: ['--max-segment-entries', '1', '--access-control', 'log'],
       });
       try {
         await cluster.createTopic('orders');

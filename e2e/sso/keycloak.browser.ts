@@ -10,6 +10,7 @@ import { freePorts } from '../../base/testing/ports.ts';
 import { run } from '../../scripts/tools/commands.ts';
 import { waitFor } from '../../scripts/tools/wait.ts';
 import { Site, WAIT_MS_MAX } from '../console/testing/site.ts';
+import { writeAdminToken } from '../launcher/adminToken.ts';
 import { logWith } from '../launcher/logs.ts';
 import { WALRUS } from '../launcher/nodeProcess.ts';
 import { START_MS_MAX, installServers, startKeycloak, startNginx } from './servers.ts';
@@ -139,6 +140,7 @@ beforeAll(async () => {
       env,
     });
   const extra = ['--access-control', 'on', '--audit-file', path.join(directory, 'audit')];
+  extra.push(...writeAdminToken(directory));
   for (const [, name = '', value = ''] of manual().matchAll(/^export WALRUS_(\w+)='([^']*)'/gm))
     extra.push(`--${name.toLowerCase().replaceAll('_', '-')}`, value);
   await Promise.all(cluster.nodes.map((node) => node.kill()));

@@ -96,3 +96,25 @@ function jobs(client: Client, topic: string): Load {
     return count;
   };
 }
+
+/** Records that `sendNumbers` awaits at once. */
+export const WINDOW = 20;
+
+/** Produces 0, 1, 2 and so on with the client library. @returns how many. */
+export async function sendNumbers(
+  client: Client,
+  topic: string,
+  signal: AbortSignal,
+  onRound: () => void,
+): Promise<number> {
+  const producer = await client.producer({ topic });
+  let count = 0;
+  while (!signal.aborted) {
+    const window = Array.from({ length: WINDOW }, () => producer.deliver({ value: `${count++}` }));
+    await Promise.all(window);
+    onRound();
+    await new Promise((resolve) => setTimeout(resolve, 20));
+  }
+  await producer.close();
+  return count;
+}

@@ -19,35 +19,21 @@ import { walrus } from '../cli/walrus.ts';
 import { outputOf } from '../kafka/clientProcess.ts';
 import { NODE_COMMAND } from '../launcher/nodeProcess.ts';
 import { AGED_TOPICS, age, expectAgedRecords } from './agedData.ts';
-import { type Load, applicationsOf, valuesOf } from './applications.ts';
+import { type Load, WINDOW, applicationsOf, sendNumbers, valuesOf } from './applications.ts';
 import { KAFKA_TOPIC, KafkaUse, NEW_GROUP, NEW_TOPIC } from './kafkaUse.ts';
 import { RELEASES, checkOut, isKnown, releasedLevel, testedReleases } from './released.ts';
 
 const TEST_MS_MAX = 400_000;
 const TOPIC = 'orders';
-/** Records that are awaited at once. */
-const WINDOW = 20;
 /** Rounds that each load completes after each restart, so that every mix of versions serves it. */
 const ROUNDS_PER_RESTART = 2;
+/** Unlike the releases, this version rejects new ACLs while access control is off. */
+const ACCEPTS_ACLS = ['--access-control', 'log'];
 
 const cleanups: (() => Promise<void> | void)[] = [];
 afterEach(async () => {
   for (const cleanup of cleanups.splice(0).reverse()) await cleanup();
 }, TEST_MS_MAX);
-
-/** The load of the client library. */
-async function send(client: Client, signal: AbortSignal, onRound: () => void): Promise<number> {
-  const producer = await client.producer({ topic: TOPIC });
-  let count = 0;
-  while (!signal.aborted) {
-    const window = Array.from({ length: WINDOW }, () => producer.deliver({ value: `${count++}` }));
-    await Promise.all(window);
-    onRound();
-    await new Promise((resolve) => setTimeout(resolve, 20));
-  }
-  await producer.close();
-  return count;
-}
 
 async function readThrough(address: string, topic: string): Promise<Reader> {
   const client = await connect({ addresses: [address] });
@@ -116,7 +102,7 @@ async function roll(
 ): Promise<void> {
   for (const node of cluster.nodes) {
     await node.stop();
-    cluster.startNode(node, { command });
+    cluster.startNode(node, { command, extra: command === NODE_COMMAND ? ACCEPTS_ACLS : [] });
     await cluster.waitUntilReady();
     await waitFor('its replicas are complete', TEST_MS_MAX, async () => {
       return (await cluster.segments([TOPIC]))?.lackingCount === 0;
@@ -159,7 +145,10 @@ async function upgrade(
   loads: Record<string, Load> = {},
 ): Promise<void> {
   const stop = new AbortController();
-  const all: Record<string, Load> = { [TOPIC]: (...args) => send(client, ...args), ...loads };
+  const all: Record<string, Load> = {
+    [TOPIC]: (...args) => sendNumbers(client, TOPIC, ...args),
+    ...loads,
+  };
   const rounds = new Map<string, number>();
   const checkUnderLoad = async (isFirstUpgraded: boolean): Promise<void> => {
     rounds.clear();

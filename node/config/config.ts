@@ -4,6 +4,7 @@
  * environment.
  */
 import { WalrusError } from '../../base/errors.ts';
+import { peerSecretProblems } from './accessMode.ts';
 import type { Parsed } from './kinds.ts';
 import { listenerProblems, listenersOf } from './listenerSecurity.ts';
 import { defaultInFlightBytes } from './memoryLimit.ts';
@@ -115,6 +116,7 @@ function contradictions(settings: NodeSettings): string[] {
     ...portProblems(settings),
     ...missingCertificates(settings),
     ...listenerProblems(settings),
+    ...peerSecretProblems(settings),
   ];
   if (settings.tlsClientCaFile !== '' && !asksForCertificates(settings)) {
     problems.push(

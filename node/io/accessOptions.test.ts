@@ -43,10 +43,22 @@ test.each<[string, Record<string, string>, string[]]>([
   expect(listenersUnadvertised(facts).map(({ what }) => what)).toEqual(expected);
 });
 
-test('a required login closes the admin API, even without access control', () => {
+test('a token or a required login closes the admin API, even without access control', () => {
   expect(
-    [TLS, SAFE].map(
+    [TLS, SAFE, '--admin-token-file=token', '--admin-token-file=token --access-control=log'].map(
       (flags) => adminGateOptionsOf(settingsOf(flags), new AuditLog(SILENT, new RealClock())).mode,
     ),
-  ).toEqual(['off', 'on']);
+  ).toEqual(['off', 'on', 'on', 'on']);
+});
+
+test.each([
+  ['--access-control=on', true],
+  ['--client-authentication=required --peer-tls=optional', true],
+  ['--client-tls=required --tls-client-certificates=required', true],
+  ['--access-control=on --admin-token-file=token', false],
+  ['--access-control=on --peer-tls=required', false],
+  ['--access-control=log', false],
+])('%s cannot authenticate its peers, and does not start: %s', (flags, isRefused) => {
+  const { errors } = resolveConfig({ argv: flags.split(' '), env: {} });
+  expect(errors.some(({ message }) => message.includes('authenticate its peers'))).toBe(isRefused);
 });

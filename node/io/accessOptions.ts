@@ -28,10 +28,11 @@ export function accessOptionsOf(
   };
 }
 
-/** The admin API can create users, so a required login closes it too. */
+/** A token is always required. The admin API can create users, so a required login closes it too. */
 export function adminGateOptionsOf(settings: NodeSettings, audit: AuditLog): AdminGateOptions {
+  const isClosed = settings.adminTokenFile !== '' || settings.clientAuthentication === 'required';
   return {
-    mode: settings.clientAuthentication === 'required' ? 'on' : settings.accessControl,
+    mode: isClosed ? 'on' : settings.accessControl,
     trustedProxies: settings.httpTrustedProxies,
     tokenFile: settings.adminTokenFile,
     audit,

@@ -1,15 +1,15 @@
 /**
- * Who may use the admin API: with access control on, whoever knows the token in a file. The file is
+ * Who may use the admin API: whoever knows a token in the node's file, if it has one. The file is
  * read for each request, so that a new token needs no restart.
  */
 import { createHash, timingSafeEqual } from 'node:crypto';
 import type { IncomingHttpHeaders } from 'node:http';
 import type { NextFunction, Request, Response } from 'express';
-import { WalrusError } from '../../base/errors.ts';
+import { WalrusError, messageOf } from '../../base/errors.ts';
 import type { AccessOptions } from '../security/authorizer.ts';
 import type { AuditLog } from '../security/auditLog.ts';
 import { TrustedProxies } from './web/proxies.ts';
-import { fileProblem, readUserTextSync } from '../../client/io/userFile.ts';
+import { readAdminTokens } from '../../client/io/adminToken.ts';
 
 export interface AdminGateOptions {
   readonly mode: AccessOptions['mode'];
@@ -49,14 +49,13 @@ export function adminGate({ mode, tokenFile, audit, trustedProxies = [] }: Admin
 /** Why a request may not pass; null if it has the token. */
 function problemOf(given: string, tokenFile: string): string | null {
   if (tokenFile === '') return 'The admin API is closed: the node has no --admin-token-file';
-  let token: string;
+  let tokens: readonly string[];
   try {
-    token = readUserTextSync(tokenFile).trim();
+    tokens = readAdminTokens(tokenFile);
   } catch (error) {
-    return `The admin API is closed: the node cannot read its token ${tokenFile}: ${fileProblem(error)}`;
+    return `The admin API is closed. ${messageOf(error)}`;
   }
-  if (token === '') return 'The admin API is closed: the token file is empty';
-  if (timingSafeEqual(digestOf(given), digestOf(token))) return null;
+  if (tokens.some((token) => timingSafeEqual(digestOf(given), digestOf(token)))) return null;
   return given === ''
     ? 'The admin API needs the token of this cluster: send "Authorization: Bearer TOKEN"'
     : 'The token for the admin API is wrong';

@@ -86,6 +86,9 @@ test('with access control on, only the token in the file opens the API', async (
   await gated('on', '', 'second');
   await gated('on', join(folder, 'none'), 'second');
   expect(statuses.splice(0)).toEqual([403, 403, 200, 403, 200, 403, 403, 403]);
+  writeFileSync(tokenFile, 'first\r\nsecond\r\n');
+  for (const token of ['first', 'second', 'firstsecond']) await gated('on', tokenFile, token);
+  expect(statuses.splice(0)).toEqual([200, 200, 403]);
   await gated('log', tokenFile);
   await gated('off', '');
   expect(statuses).toEqual([200, 200]);

@@ -1,4 +1,5 @@
 /** Connections from other nodes to this one. Checks their hello, then passes on their messages. */
+import { assertDefined } from '../../base/assert.ts';
 import type { Timer } from '../../base/system/clock.ts';
 import { WalrusError } from '../../base/errors.ts';
 import type { ByteStream, PeerIdentity, StreamHandlers } from '../../base/system/network.ts';
@@ -16,6 +17,8 @@ import {
   isHello,
   openPeerFrame,
 } from '../../protocol/peer/envelope.ts';
+import type { PeerHello } from '../../protocol/peer/envelope.ts';
+import { decodeProof, encodeChallenge, encodeProof } from '../../protocol/peer/challenge.ts';
 import { encodeReceipt } from '../../protocol/peer/receipt.ts';
 import { encodeTextReply, failureText } from '../../protocol/text.ts';
 import { HELLO_TIMEOUT_MS, TroubleLog, clusterMismatch } from './peerContext.ts';
@@ -48,8 +51,10 @@ interface Connection {
   /** Limits the time until the hello has arrived. */
   timer: Timer | undefined;
   from: PeerIdentity | undefined;
-  /** From its hello. */
-  clusterId?: string;
+  hello?: PeerHello;
+  /** The nonce that it has been sent. */
+  challenge?: Uint8Array;
+  isProven?: boolean;
   carriesRaft?: boolean;
 }
 
@@ -75,7 +80,7 @@ export class IncomingPeers {
   accept(stream: ByteStream): StreamHandlers {
     const name = sourceIpOf(stream);
     const receipts = new ReceiptSender(this.#context.clock, (receivedBytes) => {
-      for (const part of encodePeerFrame([encodeReceipt(receivedBytes)])) stream.write(part);
+      send(stream, encodeReceipt(receivedBytes));
     });
     const connection: Connection = {
       stream,
@@ -130,9 +135,12 @@ export class IncomingPeers {
 
   /** As PeerTransport. */
   dropForeignPeers(): void {
-    const ours = this.#context.local().clusterId;
-    for (const { stream, name, clusterId = '' } of this.#connections) {
-      if (clusterMismatch(ours, clusterId, name) !== null) stream.destroy();
+    for (const { stream, hello, from, isProven } of this.#connections) {
+      if (hello === undefined || from === undefined) continue;
+      const refusal =
+        clusterMismatch(this.#context.local().clusterId, hello.clusterId, hello.address) ??
+        (isProven === true ? null : this.#context.authenticator.refusalOf(hello));
+      if (refusal !== null) stream.destroy();
     }
   }
 
@@ -143,10 +151,8 @@ export class IncomingPeers {
   #onFrame(connection: Connection, decoder: FrameDecoder, frame: Uint8Array): void {
     let message: Uint8Array | undefined;
     try {
-      if (connection.from === undefined) {
-        if (isHello(frame)) this.#onHello(connection, decoder, frame);
-        else this.#refuseClient(connection, decoder, 'TEXT');
-      } else message = openPeerFrame(frame);
+      if (connection.from !== undefined) message = openPeerFrame(frame);
+      else if (this.#onHandshake(connection, decoder, frame)) this.#welcome(connection, decoder);
     } catch (error) {
       if (!(error instanceof WalrusError)) throw error;
       this.#refuse(connection, decoder, error);
@@ -158,9 +164,38 @@ export class IncomingPeers {
     else this.#listener.onMessage(connection.from, message);
   }
 
-  #onHello(connection: Connection, decoder: FrameDecoder, frame: Uint8Array): void {
-    const hello = decodeHello(frame);
-    connection.name = hello.address;
+  /** @returns whether the peer has sent all that it has to. */
+  #onHandshake(connection: Connection, decoder: FrameDecoder, frame: Uint8Array): boolean {
+    const { authenticator } = this.#context;
+    const { stream, hello, challenge } = connection;
+    if (hello !== undefined && challenge !== undefined) {
+      const proof = decodeProof(frame);
+      if (proof === null) throw new WalrusError('MALFORMED', 'A peer has ignored its challenge');
+      const transcript = { hello, challenge, nonce: proof.nonce };
+      connection.isProven = authenticator.verify('connecting', transcript, proof);
+      if (connection.isProven)
+        send(stream, encodeProof(authenticator.prove('accepting', transcript)));
+      return true;
+    }
+    if (!isHello(frame)) {
+      this.#refuseClient(connection, decoder, 'TEXT');
+      return false;
+    }
+    connection.hello = decodeHello(frame);
+    connection.name = connection.hello.address;
+    const nonce = authenticator.challenge(connection.hello.softwareVersion);
+    if (nonce === null) return true;
+    connection.challenge = nonce;
+    send(stream, encodeChallenge(nonce));
+    return false;
+  }
+
+  /** A stranger is refused first: a hello with another generation can make this node give way. */
+  #welcome(connection: Connection, decoder: FrameDecoder): void {
+    const hello = assertDefined(connection.hello, 'A handshake begins with a hello');
+    const refusal =
+      connection.isProven === true ? null : this.#context.authenticator.refusalOf(hello);
+    if (refusal !== null) throw refusal;
     const local = this.#context.local();
     const mismatch = clusterMismatch(local.clusterId, hello.clusterId, hello.address);
     if (mismatch !== null) {
@@ -169,13 +204,14 @@ export class IncomingPeers {
       this.#context.onMismatch({ clusterId, address, standing: null });
       throw new WalrusError(mismatch.code, mismatch.message, { details });
     }
-    connection.clusterId = hello.clusterId;
     const { nodeId, address } = hello;
     connection.from = { nodeId, address };
     connection.timer?.cancel();
     decoder.setMaxFrameBytes(this.#context.maxMessageBytes);
-    const welcome = { protocolVersion: PEER_PROTOCOL_VERSION, ...local };
-    for (const part of encodePeerFrame([encodeHelloAnswer(welcome)])) connection.stream.write(part);
+    send(
+      connection.stream,
+      encodeHelloAnswer({ protocolVersion: PEER_PROTOCOL_VERSION, ...local }),
+    );
     this.#trouble.clear(connection.name);
     this.#listener.onHello(connection.from, sourceIpOf(connection.stream));
   }
@@ -206,9 +242,13 @@ export class IncomingPeers {
       stream.destroy();
       return;
     }
-    for (const part of encodePeerFrame([encodeHelloAnswer(error)])) stream.write(part);
+    send(stream, encodeHelloAnswer(error));
     stream.end();
   }
+}
+
+function send(stream: ByteStream, payload: Uint8Array): void {
+  for (const part of encodePeerFrame([payload])) stream.write(part);
 }
 
 function sourceIpOf({ remoteAddress }: ByteStream): string {

@@ -9,19 +9,17 @@
 import { Backoff } from '../../base/scheduling/backoff.ts';
 import type { Timer } from '../../base/system/clock.ts';
 import { WalrusError } from '../../base/errors.ts';
-import type { ByteStream, GenerationStanding, StreamHandlers } from '../../base/system/network.ts';
+import type { ByteStream, StreamHandlers } from '../../base/system/network.ts';
 import { hasCapacityFor } from '../../base/scheduling/queueCapacity.ts';
 import { FrameDecoder } from '../../protocol/frame.ts';
 import {
   HELLO_FRAME_LIMIT_BYTES,
-  PEER_PROTOCOL_VERSION,
-  decodeHelloAnswer,
-  encodeHello,
   encodePeerFrame,
   openPeerFrame,
 } from '../../protocol/peer/envelope.ts';
 import { decodeReceipt, encodeReceiptRequest } from '../../protocol/peer/receipt.ts';
-import { HELLO_TIMEOUT_MS, clusterMismatch } from './peerContext.ts';
+import { Greeting } from './greeting.ts';
+import { HELLO_TIMEOUT_MS } from './peerContext.ts';
 import type { PeerContext, TroubleLog } from './peerContext.ts';
 import { isOtherGeneration } from './generation.ts';
 import { ReceiptWatch, STUCK_MS } from './receipts.ts';
@@ -56,6 +54,7 @@ export class OutgoingPeer {
   #stream: ByteStream | undefined;
   /** Of the present connection. */
   #receipts: ReceiptWatch | undefined;
+  #greeting: Greeting | undefined;
   #waiting: Message[] = [];
   #waitingBytes = 0;
   #failures = 0;
@@ -141,6 +140,11 @@ export class OutgoingPeer {
     this.#isHeard = false;
   }
 
+  /** Closes a connection that was made while the peer needed no proof, if it needs one now. */
+  dropIfUnproven(): void {
+    if (this.#state === 'ready' && this.#greeting?.refusal() !== null) this.#leave('idle');
+  }
+
   stop(): void {
     this.#leave('idle');
   }
@@ -213,35 +217,21 @@ export class OutgoingPeer {
 
   #greet(): void {
     this.#state = 'greeting';
-    const hello = { protocolVersion: PEER_PROTOCOL_VERSION, ...this.#context.local() };
-    this.#write([encodeHello(hello)]);
+    this.#greeting = new Greeting(this.#address, this.#context, (payload) =>
+      this.#write([payload]),
+    );
   }
 
   #onAnswer(frame: Uint8Array): void {
-    if (this.#state !== 'greeting') {
+    if (this.#state !== 'greeting' || this.#greeting === undefined) {
       this.#fail(connectionFailed(this.#address, 'it sent data where only this side may'));
       return;
     }
-    let told: WalrusError['details'] = {};
-    try {
-      const answer = decodeHelloAnswer(frame);
-      if (answer instanceof WalrusError) {
-        told = answer.details;
-        throw seenFromHere(answer, this.#address);
-      }
-      const ours = this.#context.local().clusterId;
-      const mismatch = clusterMismatch(ours, answer.clusterId, this.#address);
-      if (mismatch !== null) throw mismatch;
-    } catch (error) {
-      if (!(error instanceof WalrusError)) throw error;
-      this.#fail(error);
-      if (error.code === 'WRONG_CLUSTER') {
-        const clusterId = String(error.details['clusterId']);
-        this.#context.onMismatch({ clusterId, address: this.#address, standing: standingIn(told) });
-      }
-      return;
-    }
-    this.#becomeReady();
+    const outcome = this.#greeting.take(frame);
+    if (outcome.type === 'Welcomed') this.#becomeReady();
+    if (outcome.type !== 'Failed') return;
+    this.#fail(outcome.error);
+    if (outcome.foreignPeer !== undefined) this.#context.onMismatch(outcome.foreignPeer);
   }
 
   #onReceipt(frame: Uint8Array, receipts: ReceiptWatch): void {
@@ -322,21 +312,6 @@ export class OutgoingPeer {
     this.#timer?.cancel();
     this.#timer = this.#context.clock.setTimer(delayMs, callback);
   }
-}
-
-/**
- * A refusal is written from the view of the other node. This rewrites it for this node, to say
- * whose address is wrong.
- */
-function seenFromHere(refusal: WalrusError, address: string): WalrusError {
-  const { clusterId: ours, expected: theirs } = refusal.details;
-  if (refusal.code !== 'WRONG_CLUSTER') return refusal;
-  return clusterMismatch(String(ours), String(theirs), address) ?? refusal;
-}
-
-/** Release 0.3.0 tells none. */
-function standingIn({ hasQuorum, hasMostNodes }: WalrusError['details']): GenerationStanding {
-  return { hasQuorum: hasQuorum === true, hasMostNodes: hasMostNodes === true };
 }
 
 /** Whether a failure is a refusal that stays. Nodes of two generations soon settle theirs. */

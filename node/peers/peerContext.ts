@@ -10,6 +10,7 @@ import type { Network, PeerMembership } from '../../base/system/network.ts';
 import type { Random } from '../../base/system/random.ts';
 import type { NodeId } from '../../base/units.ts';
 import { generationNumber, splitPeerId } from './generation.ts';
+import type { PeerAuthenticator, PeerSecrets } from './peerAuthenticator.ts';
 
 /** How many peer addresses are remembered. */
 export const MAX_PEERS = 1024;
@@ -38,13 +39,17 @@ export interface PeerTransportOptions {
   readonly maxQueueBytes?: number;
   /** The largest message. */
   readonly maxMessageBytes?: number;
+  /** For a node with an admin token. */
+  readonly secrets?: PeerSecrets | undefined;
   /** Called for each message that was dropped because its queue was full. */
   readonly onDropped?: () => void;
 }
 
 /** What both directions need to know. */
-export type PeerContext = Required<Omit<PeerTransportOptions, 'onDropped'>> &
-  Pick<PeerMembership, 'onMismatch' | 'standing' | 'allowsReceipts'>;
+export type PeerContext = Required<Omit<PeerTransportOptions, 'onDropped' | 'secrets'>> &
+  Pick<PeerMembership, 'onMismatch' | 'standing' | 'allowsReceipts'> & {
+    readonly authenticator: PeerAuthenticator;
+  };
 
 /** How long a hello or its answer may take. */
 export const HELLO_TIMEOUT_MS = 5_000;

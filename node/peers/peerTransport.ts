@@ -4,7 +4,7 @@
  *
  * - A connection begins with a hello, in which both sides check the protocol version and the
  *   cluster (protocol/peer/envelope.ts). A refusal is sent to the other side, and logged here once,
- *   not at every retry.
+ *   not at every retry. In a secured cluster, both also prove a secret (peerAuthenticator.ts).
  * - Messages are datagrams (base/system/network.ts): those that cannot be sent soon are dropped.
  *   Messages wait while a connection is being made, and are dropped if that fails. The number of
  *   waiting bytes per peer is limited.
@@ -28,6 +28,7 @@ import { MIB } from '../../base/units.ts';
 import { LARGE_MESSAGE_BYTES, PEER_FRAME_HEADER_BYTES } from '../../protocol/peer/envelope.ts';
 import { IncomingPeers } from './incomingPeers.ts';
 import { OutgoingPeer } from './outgoingPeer.ts';
+import { PeerAuthenticator } from './peerAuthenticator.ts';
 import { MAX_PEERS, TroubleLog } from './peerContext.ts';
 import type { PeerContext, PeerTransportOptions } from './peerContext.ts';
 
@@ -55,7 +56,8 @@ export class StreamPeerTransport implements PeerTransport {
   #isStopped = false;
 
   constructor(options: PeerTransportOptions) {
-    const { onDropped, ...rest } = options;
+    const { onDropped, secrets, ...rest } = options;
+    const isUpgrading = (): boolean => this.#membership?.isUpgrading() ?? false;
     this.#context = {
       maxQueueBytes: DEFAULT_QUEUE_BYTES,
       maxMessageBytes: DEFAULT_MESSAGE_BYTES,
@@ -67,6 +69,7 @@ export class StreamPeerTransport implements PeerTransport {
       standing: () => this.#membership?.standing() ?? { hasQuorum: false, hasMostNodes: false },
       onMismatch: (peer) => this.#membership?.onMismatch(peer),
       allowsReceipts: () => this.#membership?.allowsReceipts() ?? false,
+      authenticator: new PeerAuthenticator(secrets, options.random, isUpgrading),
     };
     this.#onDropped = onDropped ?? (() => undefined);
     this.#incoming = new IncomingPeers(this.#context, {
@@ -91,6 +94,7 @@ export class StreamPeerTransport implements PeerTransport {
 
   dropForeignPeers(): void {
     this.#incoming.dropForeignPeers();
+    for (const peer of [...this.#outgoing.values()].flat()) peer.dropIfUnproven();
   }
 
   /**

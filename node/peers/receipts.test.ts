@@ -36,6 +36,7 @@ async function startPair(allowsReceipts = true) {
       clusterId: () => '',
       standing: () => ({ hasQuorum: true, hasMostNodes: true }),
       onMismatch: () => undefined,
+      isUpgrading: () => false,
       allowsReceipts: () => state.allowsReceipts,
     });
     await transport.listen(`n${id}`, 1);

@@ -3,7 +3,7 @@
  * client is connected; a node that they are forwarded to trusts it.
  */
 import { ANY, flagOf, hasPlainName, ruleProblem, showResource } from '../../base/access/access.ts';
-import type { Access } from '../../base/access/access.ts';
+import type { Access, AccessRule } from '../../base/access/access.ts';
 import { clientHostOf } from '../../base/access/aclHosts.ts';
 import { WalrusError } from '../../base/errors.ts';
 import type { ByteStream } from '../../base/system/network.ts';
@@ -129,6 +129,10 @@ export class Authorizer {
   /** Whether a request that needs this would be served. */
   permits(caller: Caller, access: Access): boolean {
     return !this.isEnforced || this.#allows(caller, access);
+  }
+
+  hasAcl(rule: AccessRule): boolean {
+    return this.#metadata.state.rules.has(rule);
   }
 
   /** Why an ACL or a quota for this name would match nobody; null if it can match. */

@@ -32,7 +32,7 @@ export type CredentialInfo = Readonly<Record<keyof CredentialChanges, number | n
 export interface AclEditor {
   readonly hasKafkaSemantics: boolean;
   list(): Promise<ListRulesResponse>;
-  /** @throws {WalrusError} INVALID_CONFIG if `alter` would not add a rule for its principal. */
+  /** @throws {WalrusError} INVALID_CONFIG if `alter` would not add the rule. */
   check(rule: AccessRule): void;
   /** @throws {WalrusError} CONFLICT on a concurrent change, unless conflicts are retried. */
   alter(
@@ -94,7 +94,7 @@ export class AccessService extends Service {
   aclEditor(principal: Principal): AclEditor {
     const audited = this.guard.authorizeChange(principal, 'AlterRules', ALTER);
     const { access } = this.backend;
-    const check = (rule: AccessRule): void => this.guard.checkPrincipal(rule.principal);
+    const check = (rule: AccessRule): void => this.guard.checkAcl(rule);
     return {
       hasKafkaSemantics: this.guard.hasKafkaSemantics,
       list: () => access.listRules(),

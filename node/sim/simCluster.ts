@@ -27,6 +27,8 @@ import type { RaftDriverSettings } from '../raft/driver/options.ts';
 import type { TieringSettings } from '../tiering/settings.ts';
 import type { WalrusNodeOptions } from '../start/nodeOptions.ts';
 import type { ClusterConfig } from '../state/types.ts';
+import { OPEN_ACCESS } from '../config/accessMode.ts';
+import type { OwnAccess } from '../config/accessMode.ts';
 import { WalrusNode } from '../walrusNode.ts';
 import type { NodeParts } from '../start/nodeParts.ts';
 import { neverRaise, stateMachineOf, withoutNewRequests } from './earlierVersion.ts';
@@ -152,6 +154,8 @@ export class Machine {
   tiering: Partial<TieringSettings> = {};
   /** The next starts run release 0.1.0 (earlierVersion.ts). */
   isEarlier = false;
+  /** How the next starts say that they are secured. */
+  access: OwnAccess = OPEN_ACCESS;
   /** The labels of the next starts. */
   location = { zone: '', host: '' };
   process: SimProcess | null = null;
@@ -297,6 +301,7 @@ export class SimCluster {
       replaceDisk: machine.replaceDisk,
       ...machine.location,
       version: 'sim',
+      access: machine.access,
       clusterConfig: { ...CALM, ...this.options.config },
       timing: machine.timing ?? this.options.timing ?? SIM_TIMING,
       ...(this.options.storage ?? SIM_STORAGE.usual),

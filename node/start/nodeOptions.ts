@@ -15,6 +15,8 @@ import { journalWithin, type JournalSettings } from '../storage/journal.ts';
 import type { StreamRules } from '../storage/streamWriter.ts';
 import { MIB, nodeId } from '../../base/units.ts';
 import { SOFTWARE_VERSION } from '../../base/version.ts';
+import { ownAccessOf } from '../config/accessMode.ts';
+import type { OwnAccess } from '../config/accessMode.ts';
 import type { NodeSettings } from '../config/config.ts';
 import { timingOf } from '../config/timing.ts';
 import { AUTO_VOTERS } from '../state/voterCount.ts';
@@ -46,6 +48,8 @@ export interface WalrusNodeOptions {
   /** The machine, as a failure domain; absent or '': the host of the peer address. */
   readonly host?: string;
   readonly version: string;
+  /** How it is secured. Default: not at all. */
+  readonly access?: OwnAccess | undefined;
   /** For a cluster that this node creates. */
   readonly clusterConfig: ClusterConfig;
   readonly timing: NodeTiming;
@@ -79,6 +83,7 @@ export function nodeOptionsOf(settings: NodeSettings, addresses: NodeAddresses):
     zone: settings.zone,
     host: settings.host,
     version: SOFTWARE_VERSION,
+    access: ownAccessOf(settings),
     clusterConfig: {
       metadataVoters: settings.metadataVoters === 'auto' ? AUTO_VOTERS : settings.metadataVoters,
       maxSegmentEntries: settings.maxSegmentEntries,

@@ -14,7 +14,7 @@ import type {
 import { hostBitsOf } from '../../base/access/aclHosts.ts';
 import type { HostBits } from '../../base/access/aclHosts.ts';
 import { assert, assertDefined } from '../../base/assert.ts';
-import { isGroupPrincipal, namesOfUser } from '../../base/access/principals.ts';
+import { ANONYMOUS, isGroupPrincipal, namesOfUser } from '../../base/access/principals.ts';
 import type { AclSemantics, Identity } from '../../base/access/principals.ts';
 import type { LogIndex } from '../../base/units.ts';
 
@@ -82,6 +82,8 @@ export class AccessRules {
     subject: new Map(),
   };
   #size = 0;
+  /** Whether an ACL that allows `*` covers anonymous clients, as below feature level 10. */
+  isAnonymousInAny = true;
 
   /** The number of rules. */
   get size(): number {
@@ -159,7 +161,9 @@ export class AccessRules {
     // A certificate can have any name, and so could a user of an earlier release.
     if (isGroupPrincipal(user)) found.allow = 0;
     for (const group of groups) collectByHost(found, grants.get(group), request);
+    const { allow } = found;
     collectByHost(found, grants.get(ANY), request);
+    if (user === ANONYMOUS && !this.isAnonymousInAny) found.allow = allow;
     return found;
   }
 

@@ -139,6 +139,7 @@ export class MutableMetadata extends SegmentIndexes implements IndexedMetadata {
   rules = new AccessRules();
   accessRemovedAt = logIndex(0);
   userLimits = new Map<string, UserLimits>();
+  accessMode = 0;
   storageQuotas = new StorageQuotaTable();
   schemas = new SchemaTable();
   transactions = new TransactionTable();
@@ -166,6 +167,7 @@ export class MutableMetadata extends SegmentIndexes implements IndexedMetadata {
 
   raiseFeatureLevel(level: number): void {
     this.featureLevel = level;
+    this.rules.isAnonymousInAny = !supports(this, 'explicitAnonymousAcls');
     this.#recorder.isConfigChanged = true;
   }
 

@@ -317,6 +317,8 @@ export interface Metadata {
   readonly accessRemovedAt: LogIndex;
   /** By the name of the user, who need not exist, and those of ANY. */
   readonly userLimits: ReadonlyMap<string, UserLimits>;
+  /** How the cluster is secured (accessMode.ts). */
+  readonly accessMode: number;
   readonly storageQuotas: Omit<StorageQuotaTable, 'put' | 'remove'>;
   readonly schemas: Schemas;
   readonly availability: Availability;

@@ -1,7 +1,7 @@
 /**
  * What nodes say to each other over one connection: frames (frame.ts) whose content is checksummed,
- * first a hello and its answer, then messages in both directions. A message is one-way; requests
- * and responses are messages with a correlation id.
+ * first a hello, perhaps a challenge (challenge.ts), and the answer, then messages in both
+ * directions. A message is one-way; requests and responses are messages with a correlation id.
  *
  * Every frame
  *
@@ -205,7 +205,8 @@ export function isHello(frame: Uint8Array): boolean {
   return hasMagic(frame, HELLO_MAGIC);
 }
 
-function hasMagic(frame: Uint8Array, magic: Uint8Array): boolean {
+/** Whether the payload of a frame begins with these bytes. */
+export function hasMagic(frame: Uint8Array, magic: Uint8Array): boolean {
   return magic.every((byte, index) => frame[CRC_BYTES + index] === byte);
 }
 

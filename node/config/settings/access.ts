@@ -47,6 +47,12 @@ export const ACCESS = {
       'Whether ACLs are enforced. on: requests that no ACL allows are rejected. log: they are ' +
       'logged and served. Use the same value on all nodes (docs/security.md).',
   }),
+  allowWeakerAccessControl: toggle({
+    default: false,
+    description:
+      'Starts the node although its cluster or backup enforces ACLs or requires authentication, ' +
+      'and this node does not. That opens the cluster. Remove it afterwards (docs/security.md).',
+  }),
   aclSemantics: choice({
     default: 'walrus',
     values: ['walrus', 'kafka'],
@@ -77,8 +83,9 @@ export const ACCESS = {
     default: '',
     ...OPTIONAL_FILE,
     description:
-      'A file with the admin API token, reread for each request. With access control on, ' +
-      'requests need the header `Authorization: Bearer TOKEN`.',
+      'A file with the admin token, reread whenever it is needed. The admin API then requires ' +
+      '`Authorization: Bearer TOKEN`, and nodes use it to authenticate each other. During a ' +
+      'rotation, it has one token on each line (docs/security.md).',
   }),
   auditFile: text({
     default: '',

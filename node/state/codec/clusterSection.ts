@@ -22,6 +22,7 @@ import {
   LEVEL_3_VERSION,
   LEVEL_4_VERSION,
   LEVEL_9_VERSION,
+  LEVEL_10_VERSION,
 } from './snapshotVersions.ts';
 import { QUOTAS } from '../storageQuotas.ts';
 
@@ -34,6 +35,7 @@ const AVAILABILITY = since(LEVEL_9_VERSION, struct(AVAILABILITY_FIELDS), ALL_STA
 const LEADERS_CHANGED = since(LEVEL_9_VERSION, optional(SEGMENT_ID), undefined);
 const STORAGE_QUOTAS = since(LEVEL_9_VERSION, QUOTAS, []);
 const NEXT_SCHEMA_ID = since(LEVEL_9_VERSION, u32, 1);
+const ACCESS_MODE = since(LEVEL_10_VERSION, u32, 0);
 const LEAVING = struct({ nodeId: NODE_ID, sinceMs: u64 });
 
 /** Orders by code unit or number, which is the same on every machine. */
@@ -72,6 +74,7 @@ export function writeCluster(writer: ByteWriter, state: MutableMetadata, version
   LEADERS_CHANGED.write(writer, state.leadersChangedId, version);
   STORAGE_QUOTAS.write(writer, state.storageQuotas.list(), version);
   NEXT_SCHEMA_ID.write(writer, state.schemas.nextId, version);
+  ACCESS_MODE.write(writer, state.accessMode, version);
 }
 
 export function readCluster(
@@ -104,6 +107,7 @@ export function readCluster(
     state.leadersChangedId = LEADERS_CHANGED.read(reader, version);
     for (const quota of STORAGE_QUOTAS.read(reader, version)) state.storageQuotas.put(quota);
     state.schemas.nextId = NEXT_SCHEMA_ID.read(reader, version);
+    state.accessMode = ACCESS_MODE.read(reader, version);
   }
   return nextSegmentId;
 }

@@ -1,4 +1,6 @@
 /** DeclarePolicies: a node's values of the settings that decide what the cluster keeps (C9). */
+import { supports } from '../../../base/cluster/features.ts';
+import { ACCESS_MODE, modeAfter } from '../accessMode.ts';
 import type { ApplyResult } from '../applyResult.ts';
 import type { CommandOf } from '../commands.ts';
 import type { MutableMetadata } from '../mutableMetadata.ts';
@@ -14,5 +16,8 @@ export function declarePolicies(
   const declared = new Map(state.policies.get(nodeId));
   for (const { name, value } of values) declared.set(name, value);
   state.policies.set(nodeId, declared);
+  const mode = values.findLast(({ name }) => name === ACCESS_MODE)?.value;
+  if (mode !== undefined && supports(state, 'accessModes'))
+    state.accessMode = modeAfter(state, nodeId, mode);
   return done();
 }

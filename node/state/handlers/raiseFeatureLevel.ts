@@ -1,5 +1,8 @@
 /** RaiseFeatureLevel: from now on the commands and formats of a higher level are used. */
+import { ANY } from '../../../base/access/access.ts';
+import { ANONYMOUS } from '../../../base/access/principals.ts';
 import { FEATURE_LEVEL_MAX, supports } from '../../../base/cluster/features.ts';
+import type { Feature } from '../../../base/cluster/features.ts';
 import type { ApplyResult } from '../applyResult.ts';
 import type { CommandOf, DiskBoot } from '../commands.ts';
 import type { MutableMetadata } from '../mutableMetadata.ts';
@@ -27,8 +30,19 @@ export function raiseFeatureLevel(
       'Cannot raise the feature level: a node has started since it was asked',
     );
   }
-  const hadBackupConfig = supports(state, 'backupConfig');
+  const before = { featureLevel: state.featureLevel };
+  const gains = (feature: Feature): boolean =>
+    supports(state, feature) && !supports(before, feature);
   state.raiseFeatureLevel(level);
-  if (!hadBackupConfig && supports(state, 'backupConfig')) adoptBackupConfig(state);
+  if (gains('backupConfig')) adoptBackupConfig(state);
+  if (gains('explicitAnonymousAcls')) keepAnonymousAccess(state);
   return done();
+}
+
+/** Gives `anonymous` what `*` has allowed it so far, even beyond the limit of ACLs. */
+function keepAnonymousAccess(state: MutableMetadata): void {
+  for (const rule of [...state.rules]) {
+    if (rule.principal === ANY && rule.effect === 'allow')
+      state.addRule({ ...rule, principal: ANONYMOUS });
+  }
 }

@@ -52,7 +52,7 @@ const LISTENER_RULES: readonly (Finding & { isBrokenBy(listener: ListenerSetup):
     isBrokenBy: ({ requiresLogin }) => !requiresLogin,
     severity: 'warning',
     what: 'would serve anonymous clients',
-    why: 'Unlike on a SASL listener of Kafka, ACLs for * then include clients without credentials',
+    why: 'Clients without credentials can connect, and do whatever the ACLs allow the user anonymous',
     command:
       'walrus node --client-authentication required ...   # for other listeners and Kubernetes: docs/listeners.md',
   },

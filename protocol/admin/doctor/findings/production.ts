@@ -30,7 +30,8 @@ const SETUP_RULES: readonly (Finding & { isBrokenBy(setup: NodeSetup): boolean }
     severity: 'warning',
     what: 'would serve any request of any client',
     why: 'ACLs are not enforced, so anyone who reaches a port can read and delete topics',
-    command: 'walrus node --access-control on ...   # first create users and ACLs: docs/acls.md',
+    command:
+      'walrus node --access-control log ...   # then add users and ACLs, and use on: docs/acls.md',
   },
   {
     isBrokenBy: ({ access, accessControl }) =>
@@ -43,7 +44,10 @@ const SETUP_RULES: readonly (Finding & { isBrokenBy(setup: NodeSetup): boolean }
   },
   ...(
     [
-      ['peer', 'The peer port bypasses ACLs'],
+      [
+        'peer',
+        'Records cross the network unencrypted between the nodes, whose connections bypass ACLs',
+      ],
       ['client', 'Records cross the network unencrypted'],
       ['http', 'The admin token and records can cross the network unencrypted'],
     ] as const

@@ -1,0 +1,134 @@
+/** A cluster of the last release that enforces ACLs without TLS closes its peer port under load. */
+import { afterEach, expect, test } from '@jest/globals';
+import fs from 'node:fs';
+import os from 'node:os';
+import path from 'node:path';
+import { assertDefined } from '../../base/assert.ts';
+import { connect } from '../../client/index.ts';
+import type { Client } from '../../client/index.ts';
+import { waitFor } from '../../scripts/tools/wait.ts';
+import { Cluster, WHOLE_MS_MAX } from '../launcher/cluster.ts';
+import { logWith } from '../launcher/logs.ts';
+import { NODE_COMMAND, createNodes } from '../launcher/nodeProcess.ts';
+import { sendNumbers, valuesOf } from './applications.ts';
+import { RELEASES, checkOut, isKnown, testedReleases } from './released.ts';
+
+const TEST_MS_MAX = 400_000;
+const TOPIC = 'orders';
+const REFUSED = /has not proved that it belongs to this secured cluster/;
+
+const cleanups: (() => Promise<void> | void)[] = [];
+afterEach(async () => {
+  for (const cleanup of cleanups.splice(0).reverse()) await cleanup();
+}, TEST_MS_MAX);
+
+async function roll(cluster: Cluster, command: readonly string[], count = 3): Promise<void> {
+  for (const node of cluster.nodes.slice(0, count)) {
+    await node.stop();
+    cluster.startNode(node, { command });
+    await cluster.waitUntilReady();
+    await waitFor('its replicas are complete', WHOLE_MS_MAX, async () => {
+      return (await cluster.segments([TOPIC]))?.lackingCount === 0;
+    });
+  }
+}
+
+/** Its clients have no credentials, and rely on ACLs that allow `*`. */
+async function startSecured(directory: string, command: readonly string[], tokenFile: string) {
+  const settings = ['--admin-token-file', tokenFile, '--shutdown-timeout', '5s'];
+  const cluster = await Cluster.start({ nodesCount: 3, directory, command, settings });
+  cleanups.push(() => cluster.end());
+  await cluster.createTopic(TOPIC);
+  await waitFor('all vote', WHOLE_MS_MAX, async () => (await cluster.votersCount()) === 3);
+  const client = await connect({ addresses: cluster.addresses });
+  cleanups.push(() => client.abort());
+  await client.admin.alterAcls({
+    add: [
+      { principal: '*', operation: 'All', resource: 'topic', name: TOPIC },
+      { principal: '*', operation: 'Describe', resource: 'cluster' },
+    ],
+  });
+  settings.push('--access-control', 'on');
+  await Promise.all(cluster.nodes.map((node) => node.kill()));
+  for (const node of cluster.nodes) cluster.startNode(node);
+  await cluster.waitUntilReady();
+  return { cluster, client };
+}
+
+async function finalize(cluster: Cluster, client: Client, token: string): Promise<void> {
+  const { ports } = assertDefined(cluster.nodes[0], 'The cluster has nodes');
+  const request = { method: 'POST', headers: { authorization: `Bearer ${token}` } };
+  await waitFor('the ACLs for * are copied', WHOLE_MS_MAX, async () => {
+    await fetch(`http://127.0.0.1:${ports.http}/admin/v1/upgrade`, request);
+    const acls = await client.admin.listAcls();
+    return acls.filter(({ principal }) => principal === 'anonymous').length === 2;
+  });
+}
+
+async function expectStrangerRefused(
+  { nodes }: Cluster,
+  directory: string,
+  command: readonly string[],
+): Promise<void> {
+  fs.mkdirSync(directory);
+  const stranger = assertDefined((await createNodes(directory, 4, { command }))[3], 'It exists');
+  cleanups.push(() => stranger.kill());
+  stranger.start(['--join', nodes.map(({ peerAddress }) => peerAddress).join()]);
+  await logWith(() => stranger.readLog(), REFUSED);
+  expect(await stranger.isReady()).toBe(false);
+  await stranger.kill();
+}
+
+async function expectWeakerNodeRefused(cluster: Cluster): Promise<void> {
+  const node = assertDefined(cluster.nodes[2], 'The cluster has three nodes');
+  const marker = path.join(node.dataDir, 'secured-acls');
+  await waitFor('the mode is recorded', WHOLE_MS_MAX, () => fs.existsSync(marker));
+  await node.stop();
+  node.start([], { mayEnd: true });
+  expect((await node.ended()).code).not.toBe(0);
+  expect(node.readLog()).toContain('The cluster enforces ACLs, and this node would not');
+  cluster.startNode(node);
+  await cluster.waitUntilReady();
+}
+
+const lastRelease = RELEASES['0.9.0'];
+// A clone without history has nothing to begin with.
+const testOfHistory = isKnown(lastRelease) ? test : test.skip;
+
+if (testedReleases().includes('0.9.0'))
+  testOfHistory(
+    'a secured cluster of 0.9.0 is upgraded, rotates its token, and admits no stranger',
+    async () => {
+      const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'walrus-secured-'));
+      cleanups.push(() => fs.rmSync(directory, { recursive: true, force: true }));
+      const released = checkOut(lastRelease, path.join(directory, 'released'));
+      const tokenFile = path.join(directory, 'token');
+      fs.writeFileSync(tokenFile, 'first\n');
+      const { cluster, client } = await startSecured(directory, released, tokenFile);
+
+      const stop = new AbortController();
+      const steps = async (): Promise<void> => {
+        await roll(cluster, NODE_COMMAND, 2);
+        await roll(cluster, released, 1);
+        await roll(cluster, NODE_COMMAND);
+        await finalize(cluster, client, 'first');
+        for (const [index, command] of [released, NODE_COMMAND].entries())
+          await expectStrangerRefused(cluster, path.join(directory, `stranger-${index}`), command);
+        fs.writeFileSync(tokenFile, 'first\r\nsecond\r\n');
+        await roll(cluster, NODE_COMMAND, 1);
+        fs.writeFileSync(tokenFile, 'second');
+        await expectWeakerNodeRefused(cluster);
+      };
+      const sent = sendNumbers(client, TOPIC, stop.signal, () => undefined);
+      const done = steps().finally(() => stop.abort());
+      // No node may be started after the test has ended.
+      await Promise.allSettled([sent, done]);
+      const [count] = await Promise.all([sent, done]);
+
+      const numbers = Array.from({ length: count }, (_, index) => String(index));
+      expect(await valuesOf(client, TOPIC)).toEqual(numbers);
+      expect((await client.admin.describeCluster()).nodes).toHaveLength(3);
+      expect(cluster.failures).toEqual([]);
+    },
+    TEST_MS_MAX,
+  );

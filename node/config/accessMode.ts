@@ -1,0 +1,65 @@
+/** How a node's settings secure it, and whether that is enough for its cluster. */
+import { WalrusError } from '../../base/errors.ts';
+import { PROTECTIONS, listProtections } from '../state/accessMode.ts';
+import type { AccessMode, Protection } from '../state/accessMode.ts';
+import type { NodeSettings } from './settings.ts';
+
+export interface OwnAccess {
+  readonly mode: AccessMode;
+  /** The setting `allowWeakerAccessControl`. */
+  readonly mayWeaken: boolean;
+}
+
+export const OPEN_ACCESS: OwnAccess = { mode: 0, mayWeaken: false };
+
+const WORDING: Readonly<Record<Protection, { readonly what: string; readonly flag: string }>> = {
+  acls: { what: 'enforces ACLs', flag: '--access-control on' },
+  authentication: { what: 'requires authentication', flag: '--client-authentication required' },
+};
+
+/** The client port stands for all listeners: it is the one that is left without any settings. */
+export function ownAccessOf(settings: NodeSettings): OwnAccess {
+  const { accessControl, clientAuthentication, clientTls, tlsClientCertificates } = settings;
+  const requiresCertificates = clientTls === 'required' && tlsClientCertificates === 'required';
+  const authenticates = clientAuthentication === 'required' || requiresCertificates;
+  return {
+    mode:
+      (accessControl === 'on' ? PROTECTIONS.acls : 0) |
+      (authenticates ? PROTECTIONS.authentication : 0),
+    mayWeaken: settings.allowWeakerAccessControl,
+  };
+}
+
+/** Whether peers must answer a challenge. With mTLS, the connection has shown who they are. */
+export function requiresPeerSecret(settings: NodeSettings): boolean {
+  return ownAccessOf(settings).mode !== 0 && settings.peerTls !== 'required';
+}
+
+/** Finds a secured node that could not tell its peers from strangers. */
+export function peerSecretProblems(settings: NodeSettings): string[] {
+  if (!requiresPeerSecret(settings) || settings.adminTokenFile !== '') return [];
+  const { what } = WORDING[listProtections(ownAccessOf(settings).mode)[0] ?? 'acls'];
+  return [
+    `Invalid adminTokenFile "": a node that ${what} must also authenticate its peers; give all nodes the same --admin-token-file, or --peer-tls required`,
+  ];
+}
+
+/**
+ * Why a node must not serve data that has been secured with `recorded`; null if it may.
+ * @param subject - Whose mode it is, such as `The cluster`.
+ */
+export function whyTooWeak(
+  own: OwnAccess,
+  recorded: AccessMode,
+  subject: string,
+): WalrusError | null {
+  const lacking = listProtections(recorded & ~own.mode).map((protection) => WORDING[protection]);
+  if (lacking.length === 0 || own.mayWeaken) return null;
+  const what = lacking.map((each) => each.what).join(' and ');
+  const flags = lacking.map((each) => each.flag).join(' ');
+  const remedy = `start it with its security settings (${flags}), or with --allow-weaker-access-control to open the cluster`;
+  return new WalrusError(
+    'INVALID_CONFIG',
+    `${subject} ${what}, and this node would not: ${remedy}`,
+  );
+}

@@ -1,0 +1,112 @@
+/**
+ * Stops a node whose settings are weaker than its cluster's access mode, and declares the mode of
+ * any other (state/accessMode.ts).
+ *
+ * A starting node has old metadata until it reaches a quorum, yet serves reads and accepts peers.
+ * So empty files in the data directory repeat what the node has last known to be current:
+ *
+ * | name | meaning |
+ * |---|---|
+ * | `secured-acls`, `secured-authentication` | the cluster has this protection |
+ * | `peers-upgraded` | every member can answer a challenge (node/peers/peerAuthenticator.ts) |
+ */
+import { supports } from '../../base/cluster/features.ts';
+import { isWalrusError } from '../../base/errors.ts';
+import type { WalrusError } from '../../base/errors.ts';
+import type { Clock } from '../../base/system/clock.ts';
+import type { Disk } from '../../base/system/disk.ts';
+import type { PeerTransport } from '../../base/system/network.ts';
+import { whyTooWeak } from '../config/accessMode.ts';
+import type { OwnAccess } from '../config/accessMode.ts';
+import { keepDeclared } from '../metadata/declaration.ts';
+import { mark, unmark } from '../rescue/markerFiles.ts';
+import { RAFT_DIRECTORY } from '../rescue/markers.ts';
+import {
+  ACCESS_MODE,
+  combineProtections,
+  declaredMode,
+  listProtections,
+  modeAfter,
+} from '../state/accessMode.ts';
+import type { AccessMode } from '../state/accessMode.ts';
+import { isBootRegistered } from './clusterEntry.ts';
+import type { NodeParts } from './nodeParts.ts';
+
+const PEERS_UPGRADED = 'peers-upgraded';
+const EVERY_PROTECTION = listProtections(~0);
+
+interface WatchWorld {
+  readonly clock: Clock;
+  readonly disk: Disk;
+  readonly transport: PeerTransport;
+  onFatal(error: WalrusError): void;
+}
+
+export class AccessModeWatch {
+  /**
+   * Whether members may run the previous release, which cannot authenticate. Never on an empty
+   * disk, or a new cluster would begin with an open peer port.
+   */
+  isUpgrading = false;
+  readonly #own: OwnAccess;
+  readonly #world: WatchWorld;
+  /** What the files say; null until they have been written by this process. */
+  #storedMode: AccessMode | null = null;
+
+  constructor(own: OwnAccess, world: WatchWorld) {
+    this.#own = own;
+    this.#world = world;
+  }
+
+  /** Reads the files, before the node changes its disk. @throws {WalrusError} INVALID_CONFIG */
+  checkDisk(): void {
+    const { disk } = this.#world;
+    const marked = EVERY_PROTECTION.filter((protection) => disk.exists(`secured-${protection}`));
+    const refusal = whyTooWeak(this.#own, combineProtections(marked), 'The cluster');
+    if (refusal !== null) throw refusal;
+    this.isUpgrading = disk.exists(RAFT_DIRECTORY) && !disk.exists(PEERS_UPGRADED);
+  }
+
+  /** Follows the metadata, before anything serves clients from it. */
+  follow({ metadata: service, identity }: Pick<NodeParts, 'metadata' | 'identity'>): void {
+    const { nodeId } = identity;
+    const { mode } = this.#own;
+    const isCurrent = (): boolean =>
+      supports(service.state, 'accessModes') && isBootRegistered(service.state, identity);
+    const refusal = (): WalrusError | null =>
+      whyTooWeak(this.#own, service.state.accessMode, 'The cluster');
+    service.onApplied(() => {
+      if (!isCurrent() || service.state.accessMode === this.#storedMode) return;
+      this.#store(service.state.accessMode);
+      const error = refusal();
+      if (error !== null) this.#world.onFatal(error);
+    });
+    keepDeclared(service, this.#world.clock, {
+      nodeId,
+      name: ACCESS_MODE,
+      value: mode,
+      isDue: (state) =>
+        isCurrent() &&
+        refusal() === null &&
+        (declaredMode(state, nodeId) !== mode ||
+          modeAfter(state, nodeId, mode) !== state.accessMode),
+    });
+  }
+
+  #store(mode: AccessMode): void {
+    const { disk, transport } = this.#world;
+    this.#storedMode = mode;
+    this.isUpgrading = false;
+    transport.dropForeignPeers?.();
+    try {
+      if (!disk.exists(PEERS_UPGRADED)) mark(disk, PEERS_UPGRADED);
+      for (const protection of EVERY_PROTECTION) {
+        const isWanted = listProtections(mode).includes(protection);
+        (isWanted ? mark : unmark)(disk, `secured-${protection}`);
+      }
+    } catch (error) {
+      // A full or failed disk must not stop a node that still serves reads. The next start retries.
+      if (!isWalrusError(error)) throw error;
+    }
+  }
+}

@@ -1,0 +1,40 @@
+/**
+ * The cluster remembers how it is secured, so that a node or a restore without those settings does
+ * not open it (ADR 0600). Each node declares its own mode beside its policies. The cluster's mode
+ * gains a protection once every node has it, and loses it when one node declares that it has not.
+ */
+import type { NodeId } from '../../base/units.ts';
+import { registeredDisk } from './queries.ts';
+import type { Metadata } from './types.ts';
+
+/** The name of the declaration, whose value is a bit set. Both are persisted. */
+export const ACCESS_MODE = 'accessMode';
+export const PROTECTIONS = { acls: 1, authentication: 2 } as const;
+export type Protection = keyof typeof PROTECTIONS;
+
+/** A set of `PROTECTIONS`. 0 is an open cluster. */
+export type AccessMode = number;
+
+/** Lists the protections of a mode. */
+export function listProtections(mode: AccessMode): Protection[] {
+  const all = Object.keys(PROTECTIONS) as Protection[];
+  return all.filter((protection) => (mode & PROTECTIONS[protection]) !== 0);
+}
+
+/** Returns the mode with these protections. */
+export function combineProtections(protections: readonly Protection[]): AccessMode {
+  return protections.reduce((mode, protection) => mode | PROTECTIONS[protection], 0);
+}
+
+/** Returns what a node has declared. One that has declared nothing is open. */
+export function declaredMode({ policies }: Metadata, nodeId: NodeId): AccessMode {
+  return policies.get(nodeId)?.get(ACCESS_MODE) ?? 0;
+}
+
+/** Returns the cluster's mode once a node, which has a disk, has declared `mode`. */
+export function modeAfter(metadata: Metadata, nodeId: NodeId, mode: AccessMode): AccessMode {
+  const shared = [...metadata.nodes.values()]
+    .filter((node) => node.nodeId !== nodeId && registeredDisk(metadata, node) !== undefined)
+    .reduce((common, node) => common & declaredMode(metadata, node.nodeId), mode);
+  return (metadata.accessMode & mode) | shared;
+}
