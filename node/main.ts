@@ -29,6 +29,7 @@ import { ClientPorts } from './io/clientPorts.ts';
 import { CompactorThread } from './io/compactorThread.ts';
 import { RecompressorThread } from './io/recompressorThread.ts';
 import { ConsoleLogger } from './io/consoleLogger.ts';
+import { createMetricsFilter } from './io/metricsPrivacy.ts';
 import { startHttpServer } from './io/httpServer.ts';
 import type { Check, RunningHttpServer } from './io/httpServer.ts';
 import { watchEventLoop } from './io/eventLoopSampler.ts';
@@ -311,6 +312,7 @@ class NodeProcess implements RunningNode, AdminNode {
         // Problems that a restart would not fix are no reason to restart.
         health: { live: () => ({ isOk: true, reasons: [] }), ready: () => this.#ready() },
         registry: this.#registry,
+        filterMetrics: createMetricsFilter(settings),
         beforeScrape: registerAwaitedGauges(this.#registry, () =>
           snapshotOf({
             parts: this.#node?.isOpen === true ? this.#node.parts : null,

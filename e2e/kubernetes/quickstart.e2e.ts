@@ -89,6 +89,7 @@ test("Prometheus scrapes with the dashboards' labels, and Grafana's container ha
     );
     return nodes.length === 3 && (await prometheus.query('up == 1')).length === 5;
   });
+  expect(await prometheus.query('walrus_topic_in_records_total{topic="orders"}')).not.toEqual([]);
   const listed = await shell.run(
     "kubectl exec -n walrus-system deployment/monitoring -c grafana -- sh -c 'cd /dashboards; echo *'",
   );

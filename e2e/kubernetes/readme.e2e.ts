@@ -23,9 +23,9 @@ let walrus: TestedCluster;
 let shell: Terminals;
 let stranger: Stranger;
 
-async function secret(key: string): Promise<string> {
+async function secret(key: string, name = 'walrus-app'): Promise<string> {
   const template = `-o=go-template={{index .data "${key}" | base64decode}}`;
-  return await walrus.kubectl(['get', 'secret/walrus-app', template]);
+  return await walrus.kubectl(['get', `secret/${name}`, template]);
 }
 
 beforeAll(async () => {
@@ -87,6 +87,19 @@ test.each(['http', 'https'])('it can do nothing on the http port, by %s', async 
   ] as const)
     expect(await stranger.request(method, `/admin/v1/${route}`, scheme)).toMatch(/^40[13] .*token/);
   expect(await stranger.request('GET', '/api/v1/topics', scheme)).toMatch(/^40[134] /);
+});
+
+test('its metrics have totals, and names only with the token for Prometheus', async () => {
+  await walrus.walrusInPod(['put', 'greetings', 'counted by node 1']);
+  const { podIP = '' } = (await walrus.pod(1)).status;
+  const token = await secret('token', 'walrus-metrics-token');
+  const get = (route: string): Promise<Response> =>
+    fetch(`http://${podIP}:9191${route}`, { headers: { authorization: `Bearer ${token}` } });
+  expect(await (await get('/metrics')).text()).toContain('topic="greetings"');
+  expect((await get('/admin/v1/cluster')).ok).toBe(false);
+  const open = await stranger.request('GET', '/metrics');
+  expect(open).toMatch(/^walrus_topic_\w+\{topic="hidden-/m);
+  expect(open).not.toContain('greetings');
 });
 
 test('it cannot join on the peer port', async () => {

@@ -1,5 +1,6 @@
 # Prometheus and Grafana for docs/kubernetes-quickstart.md. Not for production: they have no
-# authentication, and lose their data with the pod. The chart needs monitoring.dashboards.enabled.
+# authentication, and lose their data with the pod. The chart needs monitoring.dashboards.enabled,
+# and walrus-system needs a copy of the Secret walrus-metrics-token.
 apiVersion: v1
 kind: ServiceAccount
 metadata: { name: monitoring, namespace: walrus-system }
@@ -25,7 +26,8 @@ data:
     global: {scrape_interval: 5s}
     scrape_configs:
       - job_name: walrus
-        kubernetes_sd_configs: [{role: pod}]
+        kubernetes_sd_configs: [{role: pod, namespaces: {names: [default, walrus-system]}}]
+        authorization: {credentials_file: /token/token}
         honor_labels: true
         relabel_configs:
           - {action: keep, source_labels: [__meta_kubernetes_pod_label_app_kubernetes_io_name], regex: walrus|walrus-operator}
@@ -63,6 +65,7 @@ spec:
           volumeMounts:
             - { name: config, mountPath: /config }
             - { name: data, mountPath: /data }
+            - { name: token, mountPath: /token }
         - name: grafana
           image: grafana/grafana:12.1.0
           env:
@@ -81,6 +84,7 @@ spec:
       volumes:
         - { name: config, configMap: { name: monitoring } }
         - { name: data, emptyDir: {} }
+        - { name: token, secret: { secretName: walrus-metrics-token } }
         - name: dashboards
           projected:
             sources:

@@ -55,16 +55,21 @@ function problemOf(given: string, tokenFile: string): string | null {
   } catch (error) {
     return `The admin API is closed. ${messageOf(error)}`;
   }
-  if (tokens.some((token) => timingSafeEqual(digestOf(given), digestOf(token)))) return null;
+  if (isOneOf(given, tokens)) return null;
   return given === ''
     ? 'The admin API needs the token of this cluster: send "Authorization: Bearer TOKEN"'
     : 'The token for the admin API is wrong';
 }
 
 /** A proxy may keep Authorization for itself, so there is a header of our own, too. */
-function tokenOf({ authorization, ...others }: IncomingHttpHeaders): string {
+export function tokenOf({ authorization, ...others }: IncomingHttpHeaders): string {
   const own = others['x-walrus-admin-token'];
   return typeof own === 'string' ? own : (/^Bearer +(.+)$/i.exec(authorization ?? '')?.[1] ?? '');
+}
+
+/** Compares in constant time. */
+export function isOneOf(given: string, tokens: readonly string[]): boolean {
+  return tokens.some((token) => timingSafeEqual(digestOf(given), digestOf(token)));
 }
 
 /** Of one length, as the comparison needs it. */

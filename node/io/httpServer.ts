@@ -8,6 +8,7 @@ import type { Registry } from 'prom-client';
 import { messageOf } from '../../base/errors.ts';
 import { listenForHttp } from './httpListener.ts';
 import type { HttpListenerOptions, RunningHttpServer } from './httpListener.ts';
+import type { MetricsFilter } from './metricsPrivacy.ts';
 
 export type { RunningHttpServer };
 
@@ -34,6 +35,8 @@ export interface HttpServerOptions extends HttpListenerOptions {
   readonly registry: Registry;
   /** Gathers what the registry's collectors cannot wait for. */
   readonly beforeScrape?: () => Promise<void>;
+  /** Hides from a scraper what it may not see. Absent: it sees everything. */
+  readonly filterMetrics?: MetricsFilter;
   /** More routes, tried before the answer is 404. */
   readonly routes?: Router;
 }
@@ -51,6 +54,7 @@ function application({
   health,
   registry,
   beforeScrape,
+  filterMetrics = (text) => text,
   logger,
   routes,
 }: HttpServerOptions): express.Express {
@@ -63,11 +67,11 @@ function application({
   app.get('/readyz', (_request, response) => {
     answer(response, health.ready());
   });
-  app.get('/metrics', async ({ socket }, response) => {
+  app.get('/metrics', async ({ socket, headers }, response) => {
     // An idle TLS socket would keep a buffer of the response's size.
     if ('encrypted' in socket) response.set('Connection', 'close');
     await beforeScrape?.();
-    const body = await registry.metrics();
+    const body = filterMetrics(await registry.metrics(), headers);
     response.set('Content-Type', registry.contentType).send(body);
   });
   if (routes !== undefined) app.use(routes);

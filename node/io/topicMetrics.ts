@@ -9,7 +9,7 @@ import type { TopicMetricsSource } from '../metrics/metrics.ts';
 import { NO_TRAFFIC } from '../metrics/trafficMeter.ts';
 
 /** No topic can have this name. */
-const OTHERS = '(other topics)';
+export const OTHER_TOPICS = '(other topics)';
 /** After so long without traffic, a topic yields its series to one that has traffic. */
 const IDLE_MS = 15 * 60_000;
 
@@ -41,7 +41,7 @@ export function registerTopicMetrics(
       sizes
         .toSorted((a, b) => b.sizeBytes - a.sizeBytes)
         .forEach(({ topic, sizeBytes }, rank) =>
-          this.inc({ topic: rank < topicsMax ? topic : OTHERS }, sizeBytes),
+          this.inc({ topic: rank < topicsMax ? topic : OTHER_TOPICS }, sizeBytes),
         );
     },
   });
@@ -109,7 +109,7 @@ class TopicCounters {
   }
 
   #add(name: string, counts: TrafficCounts): void {
-    const topic = this.#named.has(name) ? name : OTHERS;
+    const topic = this.#named.has(name) ? name : OTHER_TOPICS;
     for (const [key, counter] of this.#counters) counter.inc({ topic }, counts[key]);
   }
 

@@ -2,12 +2,13 @@
  * The objects through which a Prometheus operator finds a cluster. They are created only if they
  * are asked for and the API server has these kinds.
  */
+import { hasAccessControl } from '../api/security.ts';
 import type { TlsStage } from '../api/security.ts';
 import type { WalrusCluster } from '../api/walrusCluster.ts';
 import { clusterAlerts } from './alerts.ts';
 import { namesOf, selectorOf } from './names.ts';
 import { child } from './object.ts';
-import { firstStage, serverNameOf } from './security.ts';
+import { TOKEN_KEY, firstStage, serverNameOf } from './security.ts';
 import type { KubernetesObject, OperatorDefaults } from './types.ts';
 
 const API_VERSION = 'monitoring.coreos.com/v1';
@@ -58,6 +59,13 @@ function schemeOf(
   return { scheme: 'https', tlsConfig: { ca, serverName: serverNameOf(cluster) } };
 }
 
+/** Without it, a cluster with access control hides the names of topics and groups. */
+function authorizationOf(cluster: WalrusCluster): object {
+  if (!hasAccessControl(cluster)) return {};
+  const credentials = { name: namesOf(cluster).metricsToken, key: TOKEN_KEY };
+  return { authorization: { type: 'Bearer', credentials } };
+}
+
 function podMonitor(
   cluster: WalrusCluster,
   { tls = firstStage(cluster) }: Context,
@@ -74,6 +82,7 @@ function podMonitor(
             port: 'http',
             path: '/metrics',
             ...schemeOf(cluster, tls),
+            ...authorizationOf(cluster),
             relabelings: [
               // The labels by which alerts and dashboards know a cluster, in addition to the
               // namespace.

@@ -32,6 +32,8 @@ export interface Names {
   readonly bundle: string;
   /** The Secret with what the operator, and commands in a pod, show to the nodes. */
   readonly access: string;
+  /** The Secret with which Prometheus sees the names in the metrics. */
+  readonly metricsToken: string;
   /** The Secret with the names of the users that are deleted with their WalrusUsers. */
   readonly users: string;
   /** Ledgers: generated passwords, and which namespace has made which user and topic. */
@@ -56,6 +58,7 @@ export function namesOf({ metadata: { name } }: WalrusCluster): Names {
     authority: `${name}-ca`,
     bundle: `${name}-ca-bundle`,
     access: `${name}-access`,
+    metricsToken: `${name}-metrics-token`,
     users: `${name}-users`,
     passwords: `${name}-passwords-ledger`,
     teamUsers: `${name}-users-ledger`,
