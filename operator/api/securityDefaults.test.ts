@@ -6,7 +6,11 @@ import type { WalrusCluster } from './walrusCluster.ts';
 function resolve(recorded: string | undefined, security: object | undefined): string {
   const annotations = recorded === undefined ? {} : { [CLIENT_DEFAULT_ANNOTATION]: recorded };
   const cluster = { metadata: { annotations }, spec: { security } } as unknown as WalrusCluster;
-  const { tls, accessControl, authentication } = withSecurityDefaults(cluster).spec.security ?? {};
+  const {
+    tls,
+    accessControl = 'Disabled',
+    authentication,
+  } = withSecurityDefaults(cluster).spec.security ?? {};
   return `${tls?.clients} ${tls?.nodes} ${tls?.http}; ${accessControl}; ${authentication?.required ?? false}`;
 }
 

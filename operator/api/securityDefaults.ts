@@ -43,8 +43,8 @@ function clientDefaults(
   { accessControl = 'Enforced' }: Security,
   clientDefault: ClientDefault,
 ): Pick<Security, 'accessControl' | 'authentication'> & { clients: 'Disabled' | 'Required' } {
-  if (clientDefault === 'Open' || accessControl === 'Disabled')
-    return { clients: 'Disabled', accessControl: 'Disabled' };
+  // `accessControl` may stay absent, which means Disabled: only a given one lowers the mode.
+  if (clientDefault === 'Open' || accessControl === 'Disabled') return { clients: 'Disabled' };
   if (accessControl === 'Log') return { clients: 'Required', accessControl };
   return { clients: 'Required', accessControl, authentication: { required: true } };
 }

@@ -35,6 +35,7 @@ import { statusOf } from '../plan/status.ts';
 import { POLL_MS } from '../plan/step.ts';
 import type { Finding } from '../plan/step.ts';
 import { tlsStage } from '../plan/security/tls.ts';
+import { allowsWeakerAccess } from '../plan/security/weakerAccess.ts';
 import { transitions } from '../plan/transitions.ts';
 import { isOfVolumes, refusedVolumes } from '../plan/volumes/volumes.ts';
 import type { Plan, RiskyAction, Write } from '../plan/types.ts';
@@ -184,13 +185,17 @@ export class Reconciler {
 
   async #reconcileCluster(cluster: WalrusCluster): Promise<number | null> {
     const { observer, defaults, random, resyncMs, security } = this.#options;
-    const observed = await observer.observe(cluster, desired(cluster, { defaults }));
+    const unstaged = desired(cluster, { defaults });
+    const observed = await observer.observe(cluster, unstaged);
     const kept = await security.keep(observed);
     if (kept === null) return null;
-    const tls = tlsStage(observed, isUsable(observed));
-    const nodesCount = observed.statefulSet?.replicas ?? 0;
-    const advertised = advertisedHosts(observed);
-    const wanted = desired(cluster, { defaults, tls, nodesCount, advertised });
+    const wanted = desired(cluster, {
+      defaults,
+      tls: tlsStage(observed, isUsable(observed)),
+      allowsWeakerAccess: allowsWeakerAccess(observed, unstaged),
+      nodesCount: observed.statefulSet?.replicas ?? 0,
+      advertised: advertisedHosts(observed),
+    });
     const newClusterId = randomHex(random, CLUSTER_ID_BYTES);
     const refusedAction = this.#refused.get(cluster.metadata.uid) ?? null;
     const answers = this.#answers;

@@ -8,7 +8,7 @@ import { listenerServices } from './listeners.ts';
 import { monitoringObjects } from './monitoring.ts';
 import { marked } from './object.ts';
 import { disruptionBudget, networkPolicy, serviceAccount } from './policies.ts';
-import { firstStage } from './security.ts';
+import { firstStage, withWeakerAccess } from './security.ts';
 import { adminService, clientService, nodesService } from './services.ts';
 import { statefulSet } from './statefulSet.ts';
 import type { Desired, DesiredOptions, OperatorDefaults } from './types.ts';
@@ -24,13 +24,12 @@ function versionOf(version: string | undefined, defaults: OperatorDefaults): str
   return version ?? defaults.version;
 }
 
-export function desired(
-  cluster: WalrusCluster,
-  { defaults, tls = firstStage(cluster), nodesCount = 0, advertised = [] }: DesiredOptions,
-): Desired {
+export function desired(cluster: WalrusCluster, options: DesiredOptions): Desired {
+  const { defaults, tls = firstStage(cluster), nodesCount = 0, advertised = [] } = options;
+  const ofPods = options.allowsWeakerAccess === true ? withWeakerAccess(cluster) : cluster;
   const image = imageOf(cluster, defaults);
   return {
-    statefulSet: marked(statefulSet(withDefaultUser(cluster, defaults), image, tls)),
+    statefulSet: marked(statefulSet(withDefaultUser(ofPods, defaults), image, tls)),
     image,
     version: cluster.spec.image === undefined ? versionOf(cluster.spec.version, defaults) : null,
     others: [

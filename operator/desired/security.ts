@@ -8,7 +8,7 @@ import type { WalrusCluster } from '../api/walrusCluster.ts';
 import { listenerNames } from './listeners.ts';
 import { CLIENT_CA_DIR, MODES, hasMappingRules, openListeners } from './logins.ts';
 import type { Offered } from './logins.ts';
-import { namesOf } from './names.ts';
+import { NODE, namesOf } from './names.ts';
 import { issuerVariables, issuerVolumes } from './tokenIssuers.ts';
 import { CERTIFICATE_PREFIX } from '../api/walrusUser.ts';
 
@@ -25,6 +25,8 @@ export const FILE_MODE = 0o440;
 /** Keys of the Secret of the operator. */
 export const TOKEN_KEY = 'token';
 export const PASSWORD_KEY = 'password';
+
+export const WEAKER_ACCESS_VARIABLE = 'WALRUS_ALLOW_WEAKER_ACCESS_CONTROL';
 
 const ACCESS_MODES = { Disabled: 'off', Log: 'log', Enforced: 'on' } as const;
 const VARIABLES = {
@@ -133,6 +135,13 @@ function accessVariables(cluster: WalrusCluster): Variables {
   };
 }
 
+/** Lets the nodes start with less access control than their cluster remembers. */
+export function withWeakerAccess(cluster: WalrusCluster): WalrusCluster {
+  const { podTemplate = {} } = cluster.spec;
+  const env = [...(podTemplate.env ?? []), { name: WEAKER_ACCESS_VARIABLE, value: 'true' }];
+  return { ...cluster, spec: { ...cluster.spec, podTemplate: { ...podTemplate, env } } };
+}
+
 /** The preStop hook reaches the http port, which may have TLS while that of clients has none. */
 export function drainFlags({ clients, http }: TlsModes): readonly string[] {
   return clients === 'Disabled' && http !== 'Disabled' ? ['--tls'] : [];
@@ -195,6 +204,8 @@ export function mounted(
 
 interface PodSpec {
   readonly containers?: readonly {
+    readonly name: string;
+    readonly image?: string;
     readonly env?: readonly { readonly name: string; readonly value?: string }[];
   }[];
   readonly volumes?: readonly {
@@ -203,7 +214,14 @@ interface PodSpec {
   }[];
 }
 
-function variableOf({ containers = [] }: PodSpec, variable: string): string | undefined {
+/** Returns the image in the spec of a pod, or of a template. */
+export function imageOfPod(spec: object): string | undefined {
+  return (spec as PodSpec).containers?.find(({ name }) => name === NODE)?.image;
+}
+
+/** Returns the value of a variable in the spec of a pod, or of a template. */
+export function variableOf(spec: object, variable: string): string | undefined {
+  const { containers = [] } = spec as PodSpec;
   return containers.flatMap(({ env = [] }) => env).find(({ name }) => name === variable)?.value;
 }
 

@@ -49,6 +49,8 @@ export interface DesiredOptions {
   readonly defaults: OperatorDefaults;
   /** The TLS that new pods get (plan/tls.ts); absent: what the spec asks for. */
   readonly tls?: TlsStage;
+  /** Whether nodes may lower the cluster's access control (plan/security/weakerAccess.ts). */
+  readonly allowsWeakerAccess?: boolean;
   /** How many nodes there are, which may be more than the spec asks for. */
   readonly nodesCount?: number;
   /** The hosts that external listeners advertise. */

@@ -1,9 +1,13 @@
 /** Whole operators, and the ports of clusters whose manifests say nothing about security. */
 import { describe, expect, test } from '@jest/globals';
-import { CLIENT_DEFAULT_ANNOTATION } from '../api/securityDefaults.ts';
+import { deriveMetricsToken } from '../../client/io/metricsToken.ts';
+import { OPEN_ACCESS, whyTooWeak } from '../../node/config/accessMode.ts';
+import { CLIENT_DEFAULT_ANNOTATION, withSecurityDefaults } from '../api/securityDefaults.ts';
+import type { ClientDefault } from '../api/securityDefaults.ts';
 import { KIND } from '../api/walrusCluster.ts';
 import { USER_KIND } from '../api/walrusUser.ts';
-import { accessOfPod, tlsOfPod } from '../desired/security.ts';
+import { monitoringObjects } from '../desired/monitoring.ts';
+import { WEAKER_ACCESS_VARIABLE, accessOfPod, tlsOfPod } from '../desired/security.ts';
 import { TeamWorld, allow } from './teamWorld.ts';
 import { NAMESPACE } from './world.ts';
 
@@ -213,4 +217,78 @@ test('without mTLS between nodes, teams keep what they have, and get no more', a
     expect(world.says(kind, 'shop/shop-a')).toMatch(/^AsDeclared/);
   }
   expect([world.rules, world.topicNames]).toEqual([['shop-a Read shop-a'], ['shop-a']]);
+});
+
+describe('nodes may lower the access control that their cluster remembers', () => {
+  const OPENED = { security: { accessControl: 'Disabled' } } as const;
+
+  function isAllowed(world: PortsWorld): boolean {
+    const set = world.server.find('StatefulSet', NAMESPACE, NAME);
+    return JSON.stringify(set?.['spec']).includes(WEAKER_ACCESS_VARIABLE);
+  }
+
+  test.each<[ClientDefault, Spec['security'], string, boolean]>([
+    ['Closed', { accessControl: 'Disabled' }, '0.10.0', true],
+    ['Closed', { accessControl: 'Log' }, '0.10.0-dev', true],
+    ['Closed', { authentication: { required: false } }, '1.0.0', true],
+    ['Closed', { accessControl: 'Disabled' }, '0.9.0', false],
+    ['Closed', { accessControl: 'Disabled' }, 'v0.9.0', false],
+    ['Closed', {}, '0.10.0', false],
+    ['Open', {}, '0.10.0', false],
+    ['Open', { accessControl: 'Enforced' }, '0.10.0', false],
+    ['Open', { authentication: { required: false } }, '0.10.0', false],
+    ['Open', { accessControl: 'Disabled' }, '0.10.0', true],
+  ])('by default %s, with %j and version %s: %s', async (recorded, security, version, wanted) => {
+    const world = new PortsWorld();
+    world.apply(NAME, { security, version, image: undefined } as unknown as Spec);
+    world.record(recorded);
+    world.startOperator('a');
+    await world.run(30_000);
+    expect(isAllowed(world)).toBe(wanted);
+  });
+
+  test('with an image of unknown version, only once a running node needs that', async () => {
+    const world = await PortsWorld.create(OPENED);
+    expect([isAllowed(world), world.actions.includes('RestartPod')]).toEqual([false, false]);
+    await world.change({ security: {} });
+    expect(isAllowed(world)).toBe(false);
+    await world.change(OPENED);
+    expect(isAllowed(world)).toBe(true);
+    await world.change({ image: 'better' });
+    expect(isAllowed(world)).toBe(false);
+  });
+
+  test('or once a node has refused to start without it', async () => {
+    const world = await PortsWorld.create(OPENED);
+    const { message } = whyTooWeak(OPEN_ACCESS, 3, 'The cluster') ?? {};
+    const terminated = { reason: 'Error', exitCode: 1, message: `walrus: ${message}\n` };
+    const state = { waiting: { reason: 'CrashLoopBackOff' } };
+    world.kubernetes.statuses.set(`${NAME}-3`, {
+      phase: 'Running',
+      conditions: [{ type: 'Ready', status: 'False' }],
+      containerStatuses: [{ name: 'node', restartCount: 1, state, lastState: { terminated } }],
+    });
+    await world.run(30_000);
+    expect(isAllowed(world)).toBe(true);
+  });
+});
+
+test('Prometheus gets a token that follows the admin token, and is not it', async () => {
+  const world = await PortsWorld.create();
+  const tokenIn = (name: string): string =>
+    atob((world.server.find('Secret', NAMESPACE, name)?.['data'] as { token: string }).token);
+  const first = tokenIn('sea-metrics-token');
+  expect(first).toBe(deriveMetricsToken(tokenIn('sea-access')));
+  expect(first).not.toContain(tokenIn('sea-access'));
+  world.server.remove('Secret', NAMESPACE, 'sea-access');
+  await world.run(MINUTE_MS);
+  expect(tokenIn('sea-metrics-token')).toBe(deriveMetricsToken(tokenIn('sea-access')));
+  expect(tokenIn('sea-metrics-token')).not.toBe(first);
+  const monitoring = { podMonitor: true, prometheusRule: false };
+  const cluster = withSecurityDefaults(world.clusterOf(NAME));
+  const [monitor] = monitoringObjects({ ...cluster, spec: { ...cluster.spec, monitoring } }, {});
+  expect(monitor).toHaveProperty('spec.podMetricsEndpoints.0.authorization.credentials', {
+    name: 'sea-metrics-token',
+    key: 'token',
+  });
 });

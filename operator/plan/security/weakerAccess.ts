@@ -1,0 +1,55 @@
+/**
+ * Decides whether nodes may start with less access control than their cluster remembers. Pure.
+ * Earlier releases do not start with that setting, so it needs evidence that the image knows it.
+ */
+import { levelOfVersion } from '../../../protocol/admin/upgrade.ts';
+import { ENFORCING_LEVEL } from '../../api/security.ts';
+import type { WalrusCluster } from '../../api/walrusCluster.ts';
+import { WEAKER_ACCESS_VARIABLE, imageOfPod, variableOf } from '../../desired/security.ts';
+import type { Desired } from '../../desired/types.ts';
+import type { Observed, PodView } from '../../observe/types.ts';
+
+/** A node names this flag when it refuses to start without it. */
+const FLAG = '--allow-weaker-access-control';
+
+export function allowsWeakerAccess(
+  observed: Observed,
+  { image, version }: Pick<Desired, 'image' | 'version'>,
+): boolean {
+  const { cluster, statefulSet, pods } = observed;
+  if (!asksForWeakerAccess(cluster)) return false;
+  if (version !== null) return knowsSetting(version);
+  if (statefulSet === null) return false;
+  const { template } = statefulSet.object['spec'] as { readonly template: { spec: object } };
+  if (imageOfPod(template.spec) !== image) return false;
+  // Taking it away again would restart every pod.
+  if (variableOf(template.spec, WEAKER_ACCESS_VARIABLE) !== undefined) return true;
+  const isKnown = statefulSet.observedGeneration === statefulSet.generation;
+  const ofImage = pods.filter(({ revision }) => isKnown && revision === statefulSet.updateRevision);
+  return ofImage.some((pod) => needsSetting(observed, pod));
+}
+
+/** A field that was only left out asks for nothing, so that a slip in a manifest opens no port. */
+function asksForWeakerAccess({ spec }: WalrusCluster): boolean {
+  const { accessControl, authentication } = spec.security ?? {};
+  if (accessControl === undefined) return false;
+  return accessControl !== 'Enforced' || authentication?.required === false;
+}
+
+function knowsSetting(version: string): boolean {
+  return levelOfVersion(version.replace(/^v/, '')) >= ENFORCING_LEVEL;
+}
+
+/** Whether its node has refused to start without the setting, or would after a restart. */
+function needsSetting(
+  { cluster, admin }: Observed,
+  { ordinal, access, lastEnd }: PodView,
+): boolean {
+  const node = admin.nodes.get(ordinal);
+  if ([lastEnd?.words, node?.waitReason].some((said) => said?.includes(FLAG) === true)) return true;
+  const { accessControl, authentication } = cluster.spec.security ?? {};
+  const isLowered =
+    (access.mode === 'Enforced' && accessControl !== 'Enforced') ||
+    (access.isAuthenticationRequired && authentication?.required !== true);
+  return isLowered && node !== undefined && knowsSetting(node.version);
+}
