@@ -6,6 +6,7 @@ import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
+import { API_VERSION, KIND } from '../../operator/api/walrusCluster.ts';
 import { removeDefinition } from '../kube/definition.ts';
 import { RELEASES, isKnown, unpack } from '../upgrade/released.ts';
 import { loadReleasedImage } from './releasedImage.ts';
@@ -17,6 +18,12 @@ const ROLL_MS_MAX = 420_000;
 const TEST_MS_MAX = 600_000;
 /** A clone without history has nothing to begin with. */
 const testOfHistory = isKnown(COMMIT) ? test : test.skip;
+
+const PARTIAL_TLS = {
+  'client-side': { flags: [], tls: { clients: 'Required' } },
+  'server-side': { flags: ['--server-side'], tls: { clients: 'Required' } },
+  explicit: { flags: [], tls: { clients: 'Required', nodes: 'Disabled' } },
+};
 
 const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'walrus-released-'));
 let sea: TestedCluster;
@@ -37,6 +44,15 @@ async function rolledTo(image: string, peerTls: string): Promise<void> {
     const isRolled = (await sea.kubectl(query)) === `${image} ${peerTls},`.repeat(3);
     return isRolled && (await sea.reason('Ready')) === 'AllNodesServe';
   });
+}
+
+/** The CRD of 0.9.0 stores `nodes: Disabled` for all of them. Being paused, they get no pods. */
+async function applyPartialTls(): Promise<void> {
+  for (const [name, { flags, tls }] of Object.entries(PARTIAL_TLS)) {
+    const spec = { ...sea.smallSpec, paused: true, security: { tls } };
+    const object = { apiVersion: API_VERSION, kind: KIND, metadata: { name }, spec };
+    await sea.kubectl(['apply', ...flags, '-f', '-'], JSON.stringify(object));
+  }
 }
 
 beforeAll(async () => {
@@ -61,6 +77,7 @@ testOfHistory(
     await sea.ready();
     expect(await stranger.request('GET', '/admin/v1/cluster')).toMatch(/^200 /);
     const spec = await sea.spec();
+    await applyPartialTls();
 
     const report = await sea.underLoad('closed', async () => {
       const definitions = path.join(CHART, 'crds');
@@ -73,6 +90,10 @@ testOfHistory(
     expect([await sea.spec(), await sea.reason('PortsClosed')]).toEqual([spec, 'ClientPortOpen']);
     expect(await stranger.request('GET', '/admin/v1/cluster')).toMatch(/^40[13] .*token/);
     expect(await stranger.join()).toMatch(/^exit null /);
+    const modes = '-o=jsonpath={range .items[*]}{.spec.security.tls.nodes},{end}';
+    expect(await sea.kubectl(['get', 'wc', ...Object.keys(PARTIAL_TLS), modes])).toBe(
+      ',,Disabled,',
+    );
     const status = await stranger.walrus('cluster', 'status', '--json');
     expect(JSON.parse(status.replace(/^exit 0 /, ''))).toMatchObject({
       nodes: [{ nodeId: 1 }, { nodeId: 2 }, { nodeId: 3 }],

@@ -159,7 +159,7 @@ export const CONDITION_REASONS = {
     AllClosed:
       'Every pod requires a certificate of its peers, the token for its admin API, and an ACL for each client request.',
     PeerPortOpen:
-      'A pod does not require mTLS of its peers. Unless a rolling restart is closing the port, set `spec.security.tls.nodes: Required`.',
+      'A pod does not require mTLS of its peers. Without it, only enforced ACLs or required authentication make them prove the admin token. Unless a rolling restart is closing the port, set `spec.security.tls.nodes: Required`.',
     AdminApiOpen:
       'A pod has no admin token yet, or its version ignores the token while ACLs are not enforced. Finish the upgrade.',
     ClientPortOpen:

@@ -66,7 +66,7 @@ export class Applier {
    * @throws {KubeError} also for a conflict: look again, then decide again; {Deposed}
    */
   async write(cluster: WalrusCluster, write: Write): Promise<Json | null> {
-    const { namespace, name } = cluster.metadata;
+    const { namespace } = cluster.metadata;
     switch (write.type) {
       case 'Apply':
         return await this.#applyChild(cluster, write);
@@ -124,13 +124,21 @@ export class Applier {
         await this.#delete(path, { uid, resourceVersion }, { propagationPolicy: 'Orphan' });
         return null;
       }
-      case 'Annotate': {
-        const { annotations, resourceVersion } = write;
-        this.#log(cluster, 'writing down', annotations);
-        const metadata = { annotations, resourceVersion };
-        return await this.#merge(KIND, { namespace, name }, { metadata });
-      }
+      case 'Annotate':
+        return await this.#annotate(cluster, write);
     }
+  }
+
+  async #annotate(cluster: WalrusCluster, write: Write & { type: 'Annotate' }): Promise<Json> {
+    const { annotations, resourceVersion, storedDefaults = [] } = write;
+    this.#log(cluster, 'writing down', annotations);
+    const metadata = { annotations, resourceVersion };
+    if (storedDefaults.length === 0) return await this.#merge(KIND, cluster.metadata, { metadata });
+    this.#log(cluster, 'removing TLS modes that an earlier CRD has filled in', {
+      ports: storedDefaults.join(),
+    });
+    const tls = Object.fromEntries(storedDefaults.map((port) => [port, null]));
+    return await this.#merge(KIND, cluster.metadata, { metadata, spec: { security: { tls } } });
   }
 
   /**

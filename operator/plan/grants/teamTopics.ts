@@ -58,7 +58,7 @@ export function admitTopics(
       const problem =
         typeof grant === 'string'
           ? grant
-          : ((usage.has(name) ? null : peerProblem(facts.cluster)) ??
+          : (newcomerProblem(facts, usage, name) ??
             problemOf(grant, usage, wish) ??
             findPolicyProblem(grant, topic, found));
       if (problem !== null) {
@@ -103,6 +103,10 @@ interface Wish {
   readonly partitions: number;
   readonly exists: boolean;
   readonly isReserved: boolean;
+}
+
+function newcomerProblem({ cluster }: TopicFacts, usage: Usage, name: string): string | null {
+  return usage.has(name) ? null : peerProblem(cluster);
 }
 
 function problemOf(grant: Grant, usage: Usage, wish: Wish): string | null {
