@@ -6,6 +6,7 @@ import process from 'node:process';
 import type { CommandBody } from '../command.ts';
 import { completeLine } from '../parsing/completion.ts';
 import { completionSource } from '../parsing/completionSource.ts';
+import { saveHistory } from '../input/history.ts';
 import { runPrompt } from '../input/prompt.ts';
 import { UsageError } from '../parsing/usageError.ts';
 
@@ -31,8 +32,7 @@ export const repl: CommandBody = {
       run: (argv, signal, ask) => context.runLine(argv, signal, ask),
     });
     // In a pod, the home directory is read-only.
-    if (end.history !== null)
-      await fs.writeFile(historyPath, `${end.history.join('\n')}\n`).catch(() => undefined);
+    if (end.history !== null) await saveHistory(historyPath, end.history).catch(() => undefined);
     return isTerminal ? 0 : end.failure;
   },
 };

@@ -2,6 +2,7 @@
 import { isWalrusError, messageOf } from '../../base/errors.ts';
 import type { ErrorCode, ErrorDetails } from '../../base/errors.ts';
 import { causeCodeOf } from '../../base/scheduling/lastingFailure.ts';
+import { escapeControls } from '../../base/text/quoting.ts';
 import { UsageError } from '../parsing/usageError.ts';
 
 /** The exit codes. They are also in docs/cli.md. */
@@ -119,7 +120,9 @@ function cut(cell: string): string {
   return `${cell.slice(0, COLUMN_WIDTH_MAX - CUT.length)}${CUT}`;
 }
 
-function alignColumns(rows: readonly (readonly string[])[]): string[] {
+/** A cell stays on its line, whatever its text. */
+function alignColumns(given: readonly (readonly string[])[]): string[] {
+  const rows = given.map((row) => row.map((cell) => escapeControls(cell).replaceAll('\n', '\\n')));
   const widths = (rows[0] ?? []).map((_, column) =>
     Math.min(COLUMN_WIDTH_MAX, Math.max(...rows.map((row) => (row[column] ?? '').length))),
   );
@@ -146,11 +149,20 @@ export class Output {
   /** Prints a result: `value` as JSON, or the text. */
   result(value: unknown, text: string | readonly string[]): void {
     if (this.isJson) {
-      this.#streams.out(`${JSON.stringify(value)}\n`);
+      this.#print(JSON.stringify(value));
       return;
     }
     const lines = typeof text === 'string' ? [text] : text;
-    if (lines.length > 0) this.#streams.out(`${lines.join('\n')}\n`);
+    if (lines.length > 0) this.#print(lines.join('\n'));
+  }
+
+  /** Others have chosen names and schemas. A file gets them unchanged, and a terminal as text. */
+  #print(text: string): void {
+    this.#streams.out(`${this.#streams.isTerminal === true ? escapeControls(text) : text}\n`);
+  }
+
+  #tell(text: string): void {
+    this.#streams.err(`${escapeControls(text)}\n`);
   }
 
   /** Prints a part of a result unchanged. Resolves when the bytes may be changed. */
@@ -171,14 +183,12 @@ export class Output {
 
   /** Prints a remark for people. */
   note(text: string): void {
-    if (!this.isJson) this.#streams.err(`${text}\n`);
+    if (!this.isJson) this.#tell(text);
   }
 
   /** Prints a warning: it worked, but may not be what the user wants. */
   warn(message: string): void {
-    this.#streams.err(
-      this.isJson ? `${JSON.stringify({ warning: { message } })}\n` : `walrus: ${message}\n`,
-    );
+    this.#tell(this.isJson ? JSON.stringify({ warning: { message } }) : `walrus: ${message}`);
   }
 
   /** @param hints - Those of the command. They take precedence over the general ones. */
@@ -186,11 +196,11 @@ export class Output {
     const message = explainedMessage(error);
     if (this.isJson) {
       const { code, details } = describe(error);
-      this.#streams.err(`${JSON.stringify({ error: { code, message, details } })}\n`);
+      this.#tell(JSON.stringify({ error: { code, message, details } }));
       return;
     }
     const hint = isWalrusError(error) ? { ...HINTS, ...hints }[causeCodeOf(error)] : undefined;
     const code = isWalrusError(error) ? ` (${error.code})` : '';
-    this.#streams.err(`walrus: ${message}${code}${hint === undefined ? '' : `; ${hint}`}\n`);
+    this.#tell(`walrus: ${message}${code}${hint === undefined ? '' : `; ${hint}`}`);
   }
 }
