@@ -24,7 +24,7 @@ import { REGISTRY_FLAGS, checkNeeded } from '../schemas/registryFlags.ts';
 
 const COMMIT_INTERVAL_MS = 1000;
 const TRANSACTIONS_WAIT_MS_MAX = 500;
-/** After this long without a record, a read to the end says whether it may wait for a transaction. */
+/** After this long without a record, a read to the end says if it may wait for a transaction. */
 const HELD_CHECK_MS = 2000;
 const HELD_BACK =
   'walrus: an open transaction may hold back newer records; see `walrus transaction list`, or use --read-uncommitted';
@@ -169,7 +169,7 @@ async function writeRecords(context: CommandContext): Promise<number> {
 }
 
 /**
- * Explains the first long pause, which may be a wait for a transaction that committed records follow.
+ * Explains the first long pause: committed records may follow an open transaction.
  * @returns a function that stops watching.
  */
 function watchTransactions(context: CommandContext, consumption: Consumption): () => void {

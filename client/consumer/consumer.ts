@@ -148,8 +148,8 @@ export class Consumer<Value = Buffer, Key = Buffer> {
   }
 
   /**
-   * Returns whole batches, in order within each partition, until `until`, `stop` or `close`. A batch
-   * is done once the loop asks for the next one. A loop that ends otherwise puts it back.
+   * Returns whole batches, in order within each partition, until `until`, `stop` or `close`. A
+   * batch is done once the loop asks for the next one. A loop that ends otherwise puts it back.
    * @throws {WalrusError} OFFSET_OUT_OF_RANGE, TOPIC_NOT_FOUND; CORRUPT_BATCH or
    *   UNSUPPORTED_VERSION at records that cannot be read: the positions stay before them.
    */
@@ -228,7 +228,7 @@ export class Consumer<Value = Buffer, Key = Buffer> {
     }
   }
 
-  /** Ends the loop when it asks for the next record, so its current one is done. Then call `close`. */
+  /** Ends the loop when it asks for the next record. Then call `close`. */
   stop(): void {
     this.#reading.stop();
   }

@@ -188,7 +188,7 @@ export class Subscription<Value = Buffer, Key = Buffer> {
     return { reading: this.#reading, stage: (claim) => this.#assignment.stage(claim) };
   }
 
-  /** Ends the loop when it asks for the next record, so its current one is done. Then call `close`. */
+  /** Ends the loop when it asks for the next record. Then call `close`. */
   stop(): void {
     this.#assignment.stop();
   }

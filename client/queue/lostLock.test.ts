@@ -19,7 +19,7 @@ test('a job whose handler returns at its signal is retried, though the node stil
     const attempts: number[] = [];
     void queue.run(async ({ deliveryCount, signal }) => {
       if (attempts.push(deliveryCount) > 1) return;
-      // Only the worker thinks that the lock has expired, as if it had missed the renewals' responses.
+      // Only the worker thinks that the lock has expired, as if it had missed the renewals.
       const monotonicMs = clock.monotonicMs.bind(clock);
       jest.spyOn(clock, 'monotonicMs').mockImplementation(() => monotonicMs() + 3_600_000);
       await new Promise((resolve) => onAbort(signal, resolve));

@@ -76,7 +76,7 @@ test('counts each order once through kills and handovers', { timeout: 280_000 },
   for (let run = 0; run < 2; run += 1) assert.equal(await end(await start(), 'SIGTERM'), 0);
   await slow;
 
-  // Each kill leaves a transaction open. One successor commits behind it, and hands over to another.
+  // Each kill leaves a transaction open. A successor commits behind it, and hands over.
   for (let kill = 0; kill < KILL_COUNT; kill += 1) {
     await killInTransaction(await start());
     const successor = await start();

@@ -28,7 +28,7 @@ export function accessOptionsOf(
   };
 }
 
-/** A token is always required. The admin API can create users, so a required login closes it too. */
+/** A given token is required. The admin API can create users, so a required login closes it too. */
 export function adminGateOptionsOf(settings: NodeSettings, audit: AuditLog): AdminGateOptions {
   const isClosed = settings.adminTokenFile !== '' || settings.clientAuthentication === 'required';
   return {

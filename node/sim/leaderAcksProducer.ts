@@ -1,4 +1,4 @@
-/** A producer with `acks: 'leader'`. A planned handover must keep what it was told is stored (O6). */
+/** A producer with `acks: 'leader'`, whose records a planned handover must keep (O6). */
 import { encodeUtf8 } from '../../base/binary/bytes.ts';
 import { isWalrusError } from '../../base/errors.ts';
 import { between, pick } from '../../base/system/random.ts';

@@ -136,7 +136,7 @@ export class TopicReader {
     return { records, cursor, previous, scanned, skipped, remaining };
   }
 
-  /** Counts the offsets that follow the last page up to a committed record behind an open transaction. */
+  /** Counts the offsets from the last page to a committed record behind an open transaction. */
   async countHeldBack(): Promise<number> {
     if (this.#held.size === 0) return 0;
     const held = [...this.#held].map(([at, { stableOffset, highWatermark }]) => ({
