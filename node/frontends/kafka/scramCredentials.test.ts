@@ -61,6 +61,25 @@ test('mechanisms are set and deleted one at a time', async () => {
   ]);
 });
 
+test('a new password for one mechanism ends the old one for the other', async () => {
+  await node.putUser('carl', 'old');
+  expect(await alter({ upsertions: [SHA512] })).toEqual([0]);
+  const withOld = await node.wait(
+    Promise.all(
+      (['SCRAM-SHA-256', 'SCRAM-SHA-512', 'PLAIN'] as const).map((each) =>
+        node.sasl(node.kafka('app'), each, { user: 'carl', password: 'old' }),
+      ),
+    ),
+  );
+  expect([withOld, await logins()]).toEqual([
+    [WRONG, WRONG, WRONG],
+    [WRONG, 0, 0],
+  ]);
+  // Kafka's tools change the two in separate requests.
+  expect(await alter({ upsertions: [SHA256] })).toEqual([0]);
+  expect(await logins()).toEqual([0, 0, 0]);
+});
+
 test('concurrent changes of one user both take effect', async () => {
   expect(await alter({ upsertions: [SHA256] }, { upsertions: [SHA512] })).toEqual([0, 0]);
   expect(await logins()).toEqual([0, 0, 0]);

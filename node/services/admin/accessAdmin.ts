@@ -15,8 +15,10 @@ import { sortedRules } from '../../state/accessRules.ts';
 import type { Command } from '../../state/commands.ts';
 import { checkOperations } from '../../state/handlers/alterRules.ts';
 
-/** New verifiers of a user. NO_VERIFIER deletes one; a mechanism that is left out keeps its own. */
+/** New verifiers of a user. NO_VERIFIER deletes one. */
 export type CredentialChanges = Partial<Omit<UserRecord, 'name'>>;
+
+const HASHES = ['sha256', 'sha512'] as const;
 
 export class AccessAdmin {
   readonly #metadata: MetadataService;
@@ -41,15 +43,21 @@ export class AccessAdmin {
 
   /**
    * Changes single mechanisms. The first one creates the user, who is deleted with the last one.
+   * Replacing one also deletes the other, unless that is named too: it still has the old password.
    * @throws {WalrusError} USER_NOT_FOUND if a credential to delete is missing, and as `putUser`
    */
   async alterCredentials(name: string, changes: CredentialChanges): Promise<void> {
     await this.#change((unchangedSince) => {
       const known = this.#metadata.state.users.get(name);
+      const isReplacing = HASHES.some(
+        (hash) =>
+          !isAbsent(known?.[hash] ?? NO_VERIFIER) && !isAbsent(changes[hash] ?? NO_VERIFIER),
+      );
       const verifierOf = (hash: keyof CredentialChanges): ScramVerifier => {
         const before = known?.[hash] ?? NO_VERIFIER;
         const after = changes[hash];
-        if (after === undefined || !isAbsent(after) || !isAbsent(before)) return after ?? before;
+        if (after === undefined) return isReplacing ? NO_VERIFIER : before;
+        if (!isAbsent(after) || !isAbsent(before)) return after;
         throw new WalrusError('USER_NOT_FOUND', `User ${name} has no such credential to delete`);
       };
       const user = { name, sha256: verifierOf('sha256'), sha512: verifierOf('sha512') };
