@@ -133,6 +133,8 @@ export const FEATURES = {
   majorityAcks: 10,
   /** The metadata records how the cluster is secured, and all nodes can answer a challenge. */
   accessModes: 10,
+  /** A session token can be revoked. */
+  endedSessions: 10,
   /** An ACL that allows `*` does not cover anonymous clients. */
   explicitAnonymousAcls: 10,
 } as const;

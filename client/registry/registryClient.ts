@@ -106,6 +106,12 @@ export class RegistryClient {
     return this.#call(get(path), asDefinition);
   }
 
+  /** Lists the subjects that have a schema, including soft-deleted ones. */
+  listSubjectsWith(id: number): Promise<string[]> {
+    const request = get(`/schemas/ids/${id}/versions`, { deleted: true });
+    return this.#call(request, (body) => asList(body, (each) => asText(asFields(each)['subject'])));
+  }
+
   /** @returns the id. */
   register(subject: string, schema: SchemaDefinition): Promise<number> {
     const request = send('POST', `${pathOf(subject)}/versions`, schema);

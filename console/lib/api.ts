@@ -6,7 +6,7 @@ import { Store } from './store.ts';
 
 /** Relative to the console, so that both work under any prefix. */
 const API_URL = `..${API_PATH}`;
-const TIMEOUT_MS = 30_000;
+export const TIMEOUT_MS = 30_000;
 
 export type Query = Readonly<Record<string, string | number | undefined>>;
 

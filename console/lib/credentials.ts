@@ -6,20 +6,22 @@ import { Store } from './store.ts';
 /** With any prefix under which a proxy serves it. */
 export const CONSOLE_URL = new URL('.', location.href).href;
 /** Several clusters may share an origin, and must not get each other's tokens. */
-const KEY = `walrus.credentials ${CONSOLE_URL}`;
+export const CREDENTIALS_KEY = `walrus.credentials ${CONSOLE_URL}`;
 
 /** Changes with the user, but not when a token is renewed. */
 export const signInCount = new Store(0);
 /** Why the last sign-in failed or ended; empty if there is nothing to tell. */
 export const signInProblem = new Store('');
 
-let credentials = JSON.parse(sessionStorage.getItem(KEY) ?? '{"token":""}') as Credentials;
+let credentials = JSON.parse(
+  sessionStorage.getItem(CREDENTIALS_KEY) ?? '{"token":""}',
+) as Credentials;
 /** Requests share it, because a refresh token may work only once. */
 let renewing: Promise<void> | null = null;
 
 function keep(next: Credentials): void {
   credentials = next;
-  sessionStorage.setItem(KEY, JSON.stringify(next));
+  sessionStorage.setItem(CREDENTIALS_KEY, JSON.stringify(next));
 }
 
 /** Continues as another user. */
@@ -29,10 +31,12 @@ export function setCredentials(next: Credentials): void {
   signInCount.set(signInCount.get() + 1);
 }
 
-/** The user stays signed in at the issuer. */
-export function signOut(): void {
+/** Drops this tab's token, and returns it. The user stays signed in at the issuer. */
+export function forgetCredentials(): string {
+  const { token } = credentials;
   void revoke(credentials);
   setCredentials({ token: '' });
+  return token;
 }
 
 /** Signs out, unless the token has been replaced since. */

@@ -66,8 +66,19 @@ test('an administrator manages users, ACLs and quotas, and is audited', async ()
   await site.sees('1 MiB/s');
   await site.look('quotas');
   await logWith(() => fs.readFileSync(auditFile(), 'utf8'), /root.*PutUser.*user ann/);
+  const stored = await site.page.evaluate('Object.values(sessionStorage).join()');
+  const [token = ''] = /walrus\.[\w.]+/.exec(String(stored)) ?? [];
+  const secondTab = await site.page.context().newPage();
+  await secondTab.goto(`${site.origin()}/console/#token=${token}`);
+  await secondTab.getByRole('button', { name: 'Sign out root' }).waitFor();
   await site.click('Sign out root');
   await site.sees('Sign in to Walrus');
+  await secondTab.getByText('Sign in to Walrus').waitFor();
+  await secondTab.close();
+  const headers = { authorization: `Bearer ${token}` };
+  expect(
+    (await site.page.request.get(`${site.origin()}/api/v1/topics`, { headers })).status(),
+  ).toBe(401);
 });
 
 test('a user sees what the ACLs allow, until the user is deleted', async () => {

@@ -37,7 +37,7 @@ export interface HttpServerOptions extends HttpListenerOptions {
   readonly beforeScrape?: () => Promise<void>;
   /** Hides from a scraper what it may not see. Absent: it sees everything. */
   readonly filterMetrics?: MetricsFilter;
-  /** More routes, tried before the answer is 404. */
+  /** More routes. They come before `/metrics`, so that they can guard it. */
   readonly routes?: Router;
 }
 
@@ -67,6 +67,7 @@ function application({
   app.get('/readyz', (_request, response) => {
     answer(response, health.ready());
   });
+  if (routes !== undefined) app.use(routes);
   app.get('/metrics', async ({ socket, headers }, response) => {
     // An idle TLS socket would keep a buffer of the response's size.
     if ('encrypted' in socket) response.set('Connection', 'close');
@@ -74,7 +75,6 @@ function application({
     const body = filterMetrics(await registry.metrics(), headers);
     response.set('Content-Type', registry.contentType).send(body);
   });
-  if (routes !== undefined) app.use(routes);
   app.use((request: Request, response: Response) => {
     const message = `There is no ${request.method} ${request.path} here`;
     response.status(404).json({ status: 'error', message });

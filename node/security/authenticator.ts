@@ -27,6 +27,7 @@ import { TokenSession } from './tokenSession.ts';
 import type { TokenVerifier } from './tokenSession.ts';
 
 const NONCE_BYTES = 18;
+const SIGNED_OUT = 'the user has signed out of this session';
 /** After this time, a login continues with the users that this node knows. */
 const CATCH_UP_MS_MAX = 500;
 export const FAILURE_PAUSE_MS = 1000;
@@ -42,6 +43,8 @@ interface Attempt {
   readonly credential: Credential;
   /** What was sent in place of a password. */
   readonly means?: string;
+  /** Of a session token. */
+  readonly expiresAtMs?: number;
 }
 
 export class Authenticator {
@@ -50,6 +53,8 @@ export class Authenticator {
   readonly #passwords: Passwords | null;
   readonly #audit: AuditLog;
   #pending: (Attempt & { readonly challenge: ScramChallenge }) | null = null;
+  /** The attempt that has succeeded. */
+  #admitted: Attempt | null = null;
   readonly #verifyToken: TokenVerifier | null;
   readonly session: TokenSession;
   #hasOidcUser = false;
@@ -180,6 +185,7 @@ export class Authenticator {
     const { userName, expiresAtMs } = claimOf(token);
     if (expiresAtMs <= passwords.clock.wallMs())
       throw rejected('the token is malformed or has expired');
+    if (passwords.hasSessionEnded(userName, expiresAtMs)) throw rejected(SIGNED_OUT);
     const isRight = ({ credential }: Attempt): boolean =>
       isSigned(passwords.math, credential, token);
     const known = {
@@ -188,9 +194,33 @@ export class Authenticator {
       credential: passwords.credentialOf(userName, null),
     };
     const latest = isRight(known) ? known : await this.#busy(attemptOf(passwords, userName, null));
-    const attempt = { ...latest, means: 'token' };
+    const attempt = { ...latest, means: 'token', expiresAtMs };
     if (!isRight(attempt) || !this.#admit(attempt)) throw await this.#busy(this.#failed(attempt));
     this.session.renew(Math.max(0, Math.min(expiresAtMs - passwords.clock.wallMs(), SESSION_MS)));
+  }
+
+  /**
+   * Revokes, on all nodes, the session token that has authenticated this caller, if one has.
+   * @throws {WalrusError} As `Passwords.endSession`.
+   */
+  async closeSession(): Promise<void> {
+    if (this.#admitted?.expiresAtMs === undefined) return;
+    const { passwords, credential, expiresAtMs } = this.#admitted;
+    await passwords.endSession(credential.userName, expiresAtMs);
+    this.#record({ user: credential.userName, outcome: 'done', what: 'sign-out' });
+  }
+
+  /**
+   * For a request that lasts: the password or session token that it began with must still be valid.
+   * @throws {WalrusError} AUTHENTICATION_FAILED
+   */
+  checkStillValid(): void {
+    if (this.#admitted === null) return;
+    const { passwords, credential, mechanism, expiresAtMs } = this.#admitted;
+    if (!passwords.isCurrent(credential, mechanism))
+      throw rejected('the password has changed, or the user has been deleted');
+    if (expiresAtMs !== undefined && passwords.hasSessionEnded(credential.userName, expiresAtMs))
+      throw rejected(SIGNED_OUT);
   }
 
   /**
@@ -271,8 +301,14 @@ export class Authenticator {
   }
 
   /** The password is right. @returns false if its user has been deleted in the meantime. */
-  #admit({ credential: { account }, mechanism, means = 'password' }: Attempt): boolean {
+  #admit(attempt: Attempt): boolean {
+    const {
+      credential: { account },
+      mechanism,
+      means = 'password',
+    } = attempt;
     if (account === null || account.isRevoked) return false;
+    this.#admitted = attempt;
     this.#caller.user = account.name;
     this.#caller.account = account;
     this.#record({ user: account.name, outcome: 'done', what: mechanism ?? means });

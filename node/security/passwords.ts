@@ -9,6 +9,7 @@ import type { ScramMath, ScramMechanism } from '../../protocol/scram.ts';
 import { PacedBarrier } from '../metadata/pacedBarrier.ts';
 import type { MetadataService } from '../metadata/types.ts';
 import { userOf } from '../state/access.ts';
+import { hasSessionEnded } from '../state/endedSessions.ts';
 import { Accounts } from './accounts.ts';
 import type { Account } from './accounts.ts';
 import { PasswordQueue } from './passwordQueue.ts';
@@ -84,6 +85,17 @@ export class Passwords {
     const now = this.credentialOf(userName, wanted);
     if (now.account !== account) return false;
     return account === null || bytesEqual(now.verifier.storedKey, verifier.storedKey);
+  }
+
+  /** Whether the user has signed out of the session token with this expiry. */
+  hasSessionEnded(userName: string, expiresAtMs: number): boolean {
+    const user = this.#metadata.state.users.get(userName);
+    return user !== undefined && hasSessionEnded(user, expiresAtMs);
+  }
+
+  /** @throws {WalrusError} FEATURE_UNAVAILABLE, or the failure of a proposal. */
+  async endSession(name: string, expiresAtMs: number): Promise<void> {
+    await this.#metadata.propose({ type: 'EndSession', name, expiresAtMs });
   }
 
   /**

@@ -22,7 +22,7 @@ import { declarePolicies } from './handlers/declarePolicies.ts';
 import { deleteGroup } from './handlers/deleteGroup.ts';
 import { deleteTopic } from './handlers/deleteTopic.ts';
 import { applyShareCommand } from './handlers/shares.ts';
-import { deleteUser, putUser } from './handlers/users.ts';
+import { deleteUser, endSession, putUser } from './handlers/users.ts';
 import { expireGroups, markIdleGroups } from './handlers/idleGroups.ts';
 import { markDiskLost } from './handlers/markDiskLost.ts';
 import { nameCoordinator } from './handlers/nameCoordinator.ts';
@@ -147,6 +147,8 @@ function dispatch(state: MutableMetadata, command: Command): ApplyResult {
       return putUser(state, command);
     case 'DeleteUser':
       return deleteUser(state, command);
+    case 'EndSession':
+      return endSession(state, command);
     case 'AlterRules':
     case 'AlterHostRules':
       return alterRules(state, command);

@@ -220,6 +220,8 @@ export type Command =
   | { readonly type: 'PutUser'; readonly user: UserRecord; readonly unchangedSince: LogIndex }
   /** The rules about the user stay. */
   | { readonly type: 'DeleteUser'; readonly name: string; readonly unchangedSince: LogIndex }
+  /** Revokes the user's session token with this expiry. */
+  | { readonly type: 'EndSession'; readonly name: string; readonly expiresAtMs: number }
   /** First removes, then adds; rules that are gone or there already are no mistake. */
   | {
       readonly type: 'AlterRules';

@@ -15,6 +15,7 @@ const COMMAND_FEATURES: { readonly [T in CommandType]?: Feature } = {
   OfferCopy: 'replicaOffers',
   PutUser: 'accessControl',
   DeleteUser: 'accessControl',
+  EndSession: 'endedSessions',
   AlterRules: 'accessControl',
   AlterUserLimits: 'accessControl',
   NameCoordinator: 'groupCoordinators',

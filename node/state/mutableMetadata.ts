@@ -376,8 +376,9 @@ export class MutableMetadata extends SegmentIndexes implements IndexedMetadata {
 
   putUser(user: UserRecord): void {
     const now = supports(this, 'userCreationIndex') ? this.lastApplied : logIndex(0);
-    const createdAt = this.users.get(user.name)?.createdAt ?? now;
-    this.users.set(user.name, { ...user, changedAt: this.lastApplied, createdAt });
+    const known = this.users.get(user.name);
+    const createdAt = known?.createdAt ?? now;
+    this.users.set(user.name, { ...known, ...user, changedAt: this.lastApplied, createdAt });
     this.accessVersion += 1;
   }
 

@@ -256,6 +256,8 @@ export interface StoredUser extends UserRecord {
   readonly changedAt: LogIndex;
   /** The index of the command that created it; 0 if that was below feature level 3. */
   readonly createdAt: LogIndex;
+  /** The expiries of tokens that it has signed out of (endedSessions.ts). */
+  readonly endedSessions?: readonly number[] | undefined;
 }
 
 /** The whole state, read-only for everyone but `apply`. */

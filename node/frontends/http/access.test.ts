@@ -148,7 +148,7 @@ test('every route needs exactly its ACLs, and responds as documented', async () 
   const covered = SAMPLES.map(([line]) => new FakeExchange(line, {}, {})).map(
     ({ method, path }) => `${method} ${path}`,
   );
-  expect([...covered, 'POST /session'].sort()).toEqual(
+  expect([...covered, 'POST /session', 'DELETE /session'].sort()).toEqual(
     ROUTES.map(({ method, path }) => `${method} ${path}`).sort(),
   );
   for (const [line, needs, body] of SAMPLES) {
@@ -217,6 +217,49 @@ test('a token works on every node until the password changes', async () => {
   await http.ok('PUT /users/bob', { password: 'a:b' }, root);
   expect(await statusOf('GET /session', {}, bob)).toBe(401);
   expect(await http.ok('GET /session', {}, basic('bob', 'a:b'))).toMatchObject({ user: 'bob' });
+});
+
+test('signing out ends one token on every node, and its tail', async () => {
+  http.allow('ann', [topic('Read')]);
+  const [first, second] = [await authenticate('ann'), await authenticate('ann')];
+  const tail = http.open('GET /topics/orders/tail', {}, first);
+  await http.run(100);
+  await http.ok('DELETE /session', {}, first);
+  await http.ok('POST /topics/orders/records', { value: 'too late' }, root);
+  await http.wait(tail.ended.promise);
+  expect(tail.text).toMatch(/event: failure\ndata: {"code":"AUTHENTICATION_FAILED"/);
+  expect(tail.text).not.toContain('too late');
+  const statuses = [];
+  for (const caller of [first, { ...first, node: 1 }, second])
+    statuses.push(await statusOf('GET /session', {}, caller));
+  expect(statuses).toEqual([401, 401, 200]);
+});
+
+test.each(['token', 'password'])(
+  'a tail with a %s ends when the password changes',
+  async (kind) => {
+    await http.putUser('eve');
+    http.allow('eve', [topic('Read')]);
+    const eve = kind === 'token' ? await authenticate('eve') : basic('eve', 'right');
+    const tail = http.open('GET /topics/orders/tail', {}, eve);
+    await http.run(500);
+    await http.putUser('eve', 'new');
+    await http.wait(tail.ended.promise);
+    expect(tail.text).toMatch(/^id: [^]*event: failure\ndata: {"code":"AUTHENTICATION_FAILED"/);
+  },
+);
+
+test("an outside registry shows a reader of a topic only that reader's schemas", async () => {
+  const { schemaOf } = http.options;
+  http.options.schemaOf = (id, authorize) => {
+    authorize?.(id === 1 ? ['salaries-value', 'orders-value'] : ['salaries-value']);
+    return schemaOf!(id, null);
+  };
+  http.allow('ann', [topic('Read')]);
+  expect(await statusOf('GET /topics/orders/schemas/1', {}, ann)).toBe(200);
+  const denied = await http.send('GET /topics/orders/schemas/2', {}, ann);
+  expect([denied.status, JSON.stringify(denied.body).includes('salaries')]).toEqual([403, false]);
+  http.options.schemaOf = schemaOf;
 });
 
 test('wrong, altered, expired and unencrypted credentials are rejected', async () => {

@@ -129,6 +129,8 @@ export class Call {
       await this.#acquire(this.#capacity.topicReads.request(topic), held);
       await this.#acquire(this.#capacity.reads.request(), held);
       this.#checkMemory(PAGE_BYTES);
+      // A tail or a long poll reads many times.
+      this.principal.authenticator.checkStillValid();
       return await work();
     } finally {
       // By the next turn, the response counts against the memory.

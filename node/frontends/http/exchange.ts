@@ -31,12 +31,16 @@ export interface Exchange {
   onClosed(listener: () => void): void;
 }
 
+/** Throws NOT_AUTHORIZED unless the caller may read one of these subjects. */
+export type AuthorizeSubjects = (subjects: readonly string[]) => void;
+
 export interface HttpApiOptions {
   readonly random: Random;
   /** Of the port. The bounds on requests follow it. */
   readonly connectionCountMax: number;
   /** Looks a schema up by its id; null without a registry. */
-  readonly schemaOf: ((id: number) => Promise<RegisteredSchema>) | null;
+  readonly schemaOf:
+    ((id: number, authorize: AuthorizeSubjects | null) => Promise<RegisteredSchema>) | null;
   readonly signInIssuers?: readonly SignInIssuer[];
   readonly enforcesAcls: boolean;
   /** What the client port demands holds here too: TLS, and in place of a certificate, a user. */

@@ -8,6 +8,18 @@ import type { Exchange } from './exchange.ts';
 const HOST = /^(\[[0-9a-f:.]+\]|[^:]+)(?::\d+)?$/;
 const ALWAYS_ALLOWED = /^(localhost|\d+\.\d+\.\d+\.\d+|\[.*\])$/;
 
+/**
+ * Whether a request may come from a web page. Programs may use any name for the node. Some browsers
+ * let a page hide all signs but Accept-Language. Node.js's `fetch` sends that too, and with it
+ * Sec-Fetch-Mode, which browsers omit over plain HTTP and which a page cannot add.
+ */
+export function isFromBrowser(header: Exchange['header']): boolean {
+  const has = (name: string): boolean => header(name) !== undefined;
+  if (has('origin') || has('referer') || header('user-agent')?.startsWith('Mozilla/') === true)
+    return true;
+  return has('accept-language') && !has('sec-fetch-mode');
+}
+
 /** Says why the Host header is not one of this node's; null if it is. */
 export function hostProblem(
   header: Exchange['header'],

@@ -6,7 +6,7 @@ import type { RegistryResponse } from '../../../base/schemas/types.ts';
 import type { Random } from '../../../base/system/random.ts';
 import type { NodeSettings } from '../../config/config.ts';
 import type { HttpApiOptions } from '../../frontends/http/exchange.ts';
-import { hostProblem, originProblem } from '../../frontends/http/sameOrigin.ts';
+import { hostProblem, isFromBrowser, originProblem } from '../../frontends/http/sameOrigin.ts';
 import { describeFailure } from '../../frontends/registry/registryApi.ts';
 import { REGISTRY_CONTENT_TYPE } from '../../frontends/registry/registryPort.ts';
 import type { RegistryPort } from '../../frontends/registry/registryPort.ts';
@@ -88,8 +88,7 @@ export function startRegistryServer(
 /** Other web pages must not use a visitor's access. Programs may use any name for the node. */
 function browserProblem(request: Request, hosts: readonly string[]): string | null {
   const header = (name: string): string | undefined => request.get(name);
-  const isBrowser = header('origin') !== undefined || header('user-agent')?.startsWith('Mozilla/');
-  return isBrowser === true ? (hostProblem(header, hosts) ?? originProblem(header)) : null;
+  return isFromBrowser(header) ? (hostProblem(header, hosts) ?? originProblem(header)) : null;
 }
 
 function reject(response: Response, { status, body }: RegistryResponse): void {

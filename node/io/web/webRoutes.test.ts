@@ -1,3 +1,4 @@
+import http from 'node:http';
 import { expect, test } from '@jest/globals';
 import { Registry } from 'prom-client';
 import { SILENT } from '../../../base/system/log.ts';
@@ -81,6 +82,29 @@ test.each([
     expect([await post({}), await post({ origin: own })]).toEqual([served, served]);
     for (const origin of ['https://other.example', 'null'])
       expect(await post({ origin })).toBe(403);
+  } finally {
+    await server.close();
+  }
+});
+
+test.each<[string, Record<string, string>, number]>([
+  ['page.test', { 'user-agent': 'Mozilla/5.0' }, 403],
+  ['page.test', { 'user-agent': 'Prometheus/3', 'accept-language': '*' }, 403],
+  ['page.test', { 'user-agent': 'Prometheus/3' }, 200],
+  ['page.test', { 'accept-language': '*', 'sec-fetch-mode': 'cors' }, 200],
+  ['localhost', { 'user-agent': 'Mozilla/5.0' }, 200],
+])('the admin API and metrics, under the name %s with %j', async (host, others, expected) => {
+  const server = await serve({});
+  const statusOf = (path: string) =>
+    new Promise((resolve, reject) => {
+      const options = { port: server.port, path, headers: { ...others, host }, agent: false };
+      http
+        .get({ ...options, host: '127.0.0.1' }, (response) => resolve(response.resume().statusCode))
+        .on('error', reject);
+    });
+  try {
+    for (const path of ['/admin/v1/node', '/metrics', '/METRICS/'])
+      expect([path, await statusOf(path)]).toEqual([path, expected]);
   } finally {
     await server.close();
   }

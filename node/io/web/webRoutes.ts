@@ -10,7 +10,7 @@ import { signInIssuersOf } from '../../config/oidcIssuers.ts';
 import type { HttpApiOptions } from '../../frontends/http/exchange.ts';
 import { failureOf, statusOf } from '../../frontends/http/failures.ts';
 import type { HttpApi } from '../../frontends/http/httpApi.ts';
-import { hostProblem, originProblem } from '../../frontends/http/sameOrigin.ts';
+import { hostProblem, isFromBrowser, originProblem } from '../../frontends/http/sameOrigin.ts';
 import { httpConnectionCountMax } from '../serverLimits.ts';
 import { basePathOf, exchangeOf } from './exchange.ts';
 import { TrustedProxies } from './proxies.ts';
@@ -35,7 +35,7 @@ export function httpApiOptionsOf(
   return {
     ...admissionOptionsOf(settings, random),
     connectionCountMax: httpConnectionCountMax(settings),
-    schemaOf: url === '' ? null : (id) => fetchSchema(url, authFile, id),
+    schemaOf: url === '' ? null : (id, authorize) => fetchSchema({ url, authFile }, id, authorize),
     signInIssuers: signInIssuersOf(settings.oidcIssuers),
   };
 }
@@ -69,6 +69,11 @@ function ownRoutes(settings: NodeSettings, apiOf: () => HttpApi | null): Router 
   const proxies = new TrustedProxies(settings.httpTrustedProxies);
   const hosts = [settings.httpHost, settings.httpAdvertiseHost, ...settings.httpAllowedHosts];
   const ownPagesOnly = guard((header) => hostProblem(header, hosts) ?? originProblem(header));
+  const ownHostsOnly = guard((header) => hostProblem(header, hosts));
+  router.use(['/admin', '/metrics'], (request, response, next) => {
+    if (isFromBrowser((name) => request.get(name))) ownHostsOnly(request, response, next);
+    else next();
+  });
   // Browsers send an Origin with every request that changes something; other clients send none.
   router.use('/admin', (request, response, next) => {
     if (request.get('origin') === undefined) next();
@@ -90,11 +95,7 @@ function ownRoutes(settings: NodeSettings, apiOf: () => HttpApi | null): Router 
     response.set(SECURITY_HEADERS).redirect(`${basePathOf(request) || '.'}${CONSOLE_PATH}/`);
   });
   // Other pages may link to the console: a link only reads.
-  router.use(
-    CONSOLE_PATH,
-    guard((header) => hostProblem(header, hosts)),
-    consoleFiles(signInIssuersOf(settings.oidcIssuers)),
-  );
+  router.use(CONSOLE_PATH, ownHostsOnly, consoleFiles(signInIssuersOf(settings.oidcIssuers)));
   return router;
 }
 

@@ -54,8 +54,12 @@ export class SchemaAccess {
   }
 
   requireId(schemas: Schemas, id: number): void {
-    if (this.allowsId(schemas, id)) return;
-    const [subject = GLOBAL] = [...schemas.subjectsWith(id)].sort();
+    if (!this.allowsId(schemas, id)) this.denyId(id, schemas.subjectsWith(id));
+  }
+
+  /** Audits that none of an id's subjects is readable, and throws if ACLs are enforced. */
+  denyId(id: number, subjects: Iterable<string>): void {
+    const [subject = GLOBAL] = [...subjects].sort();
     const denial = this.#guard.denial(this.#principal, this.#request, [onSubject('Read', subject)]);
     if (denial === null) return;
     if (denial.code !== 'NOT_AUTHORIZED') throw denial;

@@ -108,6 +108,18 @@ export class SchemaService extends Service {
     return await this.#describe(principal, await this.#findSchema(principal, name), options);
   }
 
+  /**
+   * Returns the check of a schema in an outside registry, given its subjects there; null while ACLs
+   * are not enforced, which saves asking for them.
+   */
+  outsideCheck(principal: Principal, id: number): ((subjects: readonly string[]) => void) | null {
+    if (!this.guard.isEnforced) return null;
+    const access = new SchemaAccess(this.guard, principal, 'ReadSchemas');
+    return (subjects) => {
+      if (!subjects.some((subject) => access.shows(subject))) access.denyId(id, subjects);
+    };
+  }
+
   /** The readable versions that have an id. */
   async usages(
     principal: Principal,

@@ -98,6 +98,7 @@ describe('encodeCommand() and decodeCommand()', () => {
       NoteStorageQuotas: 161,
       AlterSubject: 170,
       ReserveSchemaIds: 171,
+      EndSession: 195,
       RestoreReplicas: 60,
       StopAwaiting: 61,
       StartShares: 75,

@@ -122,6 +122,7 @@ export const COMMAND_NUMBERS = {
   NoteStorageQuotas: 161,
   AlterSubject: 170,
   ReserveSchemaIds: 171,
+  EndSession: 195,
 } as const satisfies Record<CommandType, number>;
 
 const TYPES_BY_NUMBER: ReadonlyMap<number, CommandType> = new Map(

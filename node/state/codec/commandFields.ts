@@ -176,6 +176,7 @@ export const COMMAND_FIELDS: {
   OfferCopy: struct({ segmentId: SEGMENT_ID, place: PLACE, seenAt: LOG_INDEX }),
   PutUser: struct({ user: USER, unchangedSince: LOG_INDEX }),
   DeleteUser: struct({ name: text, unchangedSince: LOG_INDEX }),
+  EndSession: struct({ name: text, expiresAtMs: u64 }),
   AlterRules: struct({ remove: list(RULE), add: list(RULE), unchangedSince: LOG_INDEX }),
   AlterHostRules: struct({
     remove: list(HOST_RULE),

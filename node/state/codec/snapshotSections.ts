@@ -72,6 +72,7 @@ import {
   LEVEL_5_VERSION,
   LEVEL_6_VERSION,
   LEVEL_9_VERSION,
+  LEVEL_10_VERSION,
 } from './snapshotVersions.ts';
 import { TRANSACTIONAL_ID } from './transactionFields.ts';
 import { topicMirrorField } from '../../../base/cluster/mirrors.ts';
@@ -118,6 +119,7 @@ const USER: Field<StoredUser> = struct({
   ...USER_FIELDS,
   changedAt: LOG_INDEX,
   createdAt: since(LEVEL_3_VERSION, LOG_INDEX, logIndex(0)),
+  endedSessions: added(LEVEL_10_VERSION, list(u64)),
 });
 const USER_LIMITS = struct({
   principal: text,

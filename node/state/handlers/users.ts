@@ -1,4 +1,4 @@
-/** PutUser and DeleteUser: who can sign in, by which password. */
+/** PutUser, DeleteUser and EndSession: who can sign in, by which password. */
 import { isAbsent, userNameProblem } from '../../../base/access/access.ts';
 import type { ScramVerifier, UserRecord } from '../../../base/access/access.ts';
 import { bytesEqual } from '../../../base/binary/bytes.ts';
@@ -7,6 +7,7 @@ import { SCRAM_ITERATIONS, SCRAM_ITERATIONS_MAX } from '../../../base/cluster/li
 import type { LogIndex } from '../../../base/units.ts';
 import type { ApplyResult } from '../applyResult.ts';
 import type { CommandOf } from '../commands.ts';
+import { withEndedSession } from '../endedSessions.ts';
 import { MAX_SALT_BYTES, MAX_USERS } from '../limits.ts';
 import type { MutableMetadata } from '../mutableMetadata.ts';
 import { done, refuse } from '../result.ts';
@@ -43,6 +44,17 @@ export function deleteUser(
   const refusal = checkUnchanged(state, name, unchangedSince);
   if (refusal !== null) return refusal;
   state.removeUser(name);
+  return done();
+}
+
+/** It is no change of the user, so it conflicts with none. A deleted user has no sessions. */
+export function endSession(
+  state: MutableMetadata,
+  { name, expiresAtMs }: CommandOf<'EndSession'>,
+): ApplyResult {
+  const user = state.users.get(name);
+  if (user !== undefined)
+    state.users.set(name, { ...user, endedSessions: withEndedSession(user, expiresAtMs) });
   return done();
 }
 

@@ -291,6 +291,7 @@ const BY_TYPE: { readonly [T in CommandType]: fc.Arbitrary<Command> } = {
     unchangedSince: anIndex,
   }),
   DeleteUser: fc.record({ ...typed('DeleteUser'), name: text, unchangedSince: anIndex }),
+  EndSession: fc.record({ ...typed('EndSession'), name: text, expiresAtMs: fc.nat() }),
   AlterRules: fc.record({
     ...typed('AlterRules'),
     remove: manyRules,

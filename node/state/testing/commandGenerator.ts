@@ -480,6 +480,14 @@ const MAKERS: {
       unchangedSince: earlierIndex(generator),
     }),
   ],
+  EndSession: [
+    1,
+    ({ random }) => ({
+      type: 'EndSession',
+      name: pick(random, USERS),
+      expiresAtMs: between(random, 1, 100),
+    }),
+  ],
   AlterRules: [3, makeRules],
   AlterUserLimits: [
     1,

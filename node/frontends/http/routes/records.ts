@@ -113,13 +113,14 @@ export const RECORD_ROUTES = {
     method: 'GET',
     path: '/topics/{topic}/schemas/{id}',
     summary:
-      'Looks a schema up for a reader of the topic: at `schemaRegistryUrl`, or else in the built-in registry, whose ACLs apply.',
+      'Looks a schema up for a reader of the topic: at `schemaRegistryUrl`, or else in the built-in registry. The ACLs of its subjects apply.',
     params: { topic: TOPIC_NAME, id: count },
     response: REGISTERED_SCHEMA,
     async handle({ services, principal, options }, { topic, id }) {
       await services.fetch.topic(principal, topic);
-      if (options.schemaOf !== null) return await options.schemaOf(id);
       const { schemas } = services;
+      if (options.schemaOf !== null)
+        return await options.schemaOf(id, schemas.outsideCheck(principal, id));
       if (!schemas.isEnabled()) {
         const message = 'This node has no schema registry: set schemaRegistry or schemaRegistryUrl';
         throw new WalrusError('INVALID_CONFIG', message);

@@ -1,4 +1,4 @@
-/** Who the caller is, and signing in. */
+/** Who the caller is, and signing in and out. */
 import { WalrusError } from '../../../../base/errors.ts';
 import { SESSION, TOKEN } from '../../../../protocol/http/access.ts';
 import { object, string } from '../../../../protocol/http/schema.ts';
@@ -41,5 +41,12 @@ export const SESSION_ROUTES = {
       checkPrivacy(exchange);
       return authenticator.openSession(user, password);
     },
+  }),
+  deleteSession: route({
+    method: 'DELETE',
+    path: '/session',
+    summary:
+      'Signs out: every node then rejects the bearer token from `POST /session` that this request has.',
+    handle: ({ principal }) => principal.authenticator.closeSession(),
   }),
 };
