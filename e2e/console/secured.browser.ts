@@ -119,15 +119,12 @@ test('an OIDC token signs in, unless it has expired', async () => {
   await site.click('Sign out corp:ann');
 });
 
-test("a session from the plugin's private file signs in, and leaves the URL", async () => {
+test('a session from the plugin signs in, and leaves the URL', async () => {
   const { page } = site;
   const data = { user: 'root', password: 'root-secret' };
   const response = await page.request.post(`${site.origin()}/api/v1/session`, { data });
   const { token } = (await response.json()) as { token: string };
-  const url = `${site.origin()}/console/#token=${encodeURIComponent(token)}`;
-  const file = path.join(site.directory, 'console.html');
-  fs.writeFileSync(file, `<meta http-equiv="refresh" content="0;url=${url}">`);
-  await page.goto(`file://${file}`, { waitUntil: 'commit' });
+  await site.open(`token=${encodeURIComponent(token)}`);
   await page.getByRole('button', { name: 'Sign out root' }).waitFor();
   expect(page.url()).not.toContain('token');
 });
