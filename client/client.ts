@@ -20,6 +20,7 @@ import { ConnectionPool, closed } from './net/pool.ts';
 import { Producer } from './producer/producer.ts';
 import { checkProducerOptions } from './producer/producerOptions.ts';
 import type { ProducerOptions } from './producer/producerOptions.ts';
+import { SentRecords } from './producer/sentRecords.ts';
 import { Subscription } from './consumer/subscription.ts';
 import type { SubscriptionOptions } from './consumer/subscription.ts';
 import { Table } from './consumer/table.ts';
@@ -88,7 +89,7 @@ export class Client {
     this.#unlisten = onAbort(options.signal, () => this.abort());
     this.#pool = new ConnectionPool(world, contact);
     const metadata = new MetadataCache(world, this.#pool, requestTimeoutMs);
-    this.#context = { world, pool: this.#pool, metadata };
+    this.#context = { world, pool: this.#pool, metadata, sent: new SentRecords() };
     this.admin = new Admin(world, this.#pool, requestTimeoutMs);
     this.#queueAdmin = new QueueAdmin(new AdminRequests(world, this.#pool, requestTimeoutMs));
     this.#transactions = new Transactions(this.#context, (...args) => this.#producerIn(...args));

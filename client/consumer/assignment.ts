@@ -20,7 +20,7 @@ import { backOffMs } from '../world.ts';
 import { GroupMember } from './groupMember.ts';
 import { committedOffsets, findCommittedTopics, isStaged, startOf } from './lookups.ts';
 import { MemberCommits } from './memberCommits.ts';
-import { keyOf } from './readPartition.ts';
+import { keyOf, nameOf } from './readPartition.ts';
 import { Reading } from './reading.ts';
 import type { Cursor, NewCursor } from './cursor.ts';
 import { RebalanceListener } from './rebalanceListener.ts';
@@ -57,7 +57,11 @@ export class Assignment {
   constructor(context: SenderContext, options: SubscriptionSettings, subject: unknown) {
     this.#context = context;
     this.#options = options;
-    const reading = new Reading(context, { ...options, onRewound: () => this.#rewound() });
+    const reading = new Reading(context, {
+      ...options,
+      leaving: this.#leaving,
+      onRewound: () => this.#rewound(),
+    });
     this.reading = reading;
     this.#member = new GroupMember({ context, ...options, onMustJoin: () => this.#joinSoon() });
     this.commits = new MemberCommits(context.world, this.#member, options);
@@ -148,10 +152,21 @@ export class Assignment {
     await this.#revoke(cursors);
     const { failure } = this.#listener;
     this.reading.putBacks.warnIfStuck();
-    if (this.#isAutomatic && failure === null) await this.commits.commit(cursors);
+    if (this.#isAutomatic && failure === null) await this.#commitLast(cursors);
     // If that fails, the others notice it by the missing heartbeats.
     await this.#member.leave().catch(unlessBug);
     if (failure !== null && failure !== earlier) throw failure;
+  }
+
+  async #commitLast(cursors: readonly Cursor[]): Promise<void> {
+    await this.reading.barrier.advanceBeforeLeaving(cursors);
+    await this.commitOwned(cursors);
+  }
+
+  /** Commits after a wait, during which others may have got some of the partitions. */
+  async commitOwned(cursors: readonly Cursor[]): Promise<void> {
+    const owned = new Set(this.owned);
+    await this.commits.commit(cursors.filter((each) => owned.has(each)));
   }
 
   #revoke(cursors: readonly Cursor[]): Promise<void> {
@@ -292,7 +307,7 @@ export class Assignment {
     await this.#revoke(cursors.filter((each) => this.#leaving.has(each)));
     // If that fails, the other member begins at the position before.
     if (this.#isAutomatic && this.#listener.failure === null)
-      await this.commits.commit(cursors).catch(unlessBug);
+      await this.#commitLast(cursors).catch(unlessBug);
     for (const cursor of cursors) if (this.#leaving.delete(cursor)) this.#lose(cursor);
     this.#joinSoon();
   }
@@ -313,9 +328,29 @@ export class Assignment {
         if (committed !== undefined) this.commits.saved.set(cursor, committed);
         return cursor;
       });
+      if (this.#isAutomatic) this.#commitStarts(cursors);
       this.#listener.assigned(cursors);
       this.reading.ahead.changed();
     }
+  }
+
+  /**
+   * After a crash, `from` would be evaluated again, and skip the records in between. So partitions
+   * are held back until their start is committed. If that fails, the periodic commit retries it.
+   */
+  #commitStarts(added: readonly Cursor[]): void {
+    const { ahead } = this.reading;
+    const cursors = added.filter(({ mustCommitStart }) => mustCommitStart);
+    if (cursors.length === 0) return;
+    const names = cursors.map(({ read }) => nameOf(read));
+    for (const name of names) ahead.pauses.hold(name, 1);
+    void this.commits
+      .commit(cursors)
+      .catch(unlessBug)
+      .then(() => {
+        for (const name of names) ahead.pauses.hold(name, -1);
+        ahead.fetchNow();
+      });
   }
 
   /** Partitions that the topic has got since the group began are read from their beginning. */

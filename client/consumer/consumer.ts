@@ -9,9 +9,11 @@ import type { Offset } from '../../base/units.ts';
 import { offset as toOffset } from '../../base/units.ts';
 import { APIS } from '../../protocol/client/apis.ts';
 import { checkGroupName } from '../../protocol/topicName.ts';
+import { committableOffset } from './commitBarrier.ts';
 import type { ConsumedBatch, ConsumedRecord } from './consumedBatch.ts';
 import { settingsOf } from './consumerOptions.ts';
 import type { ConsumerOptions, ConsumerSettings } from './consumerOptions.ts';
+import type { Cursor } from './cursor.ts';
 import { GroupPositions } from './groupOffsets.ts';
 import type { SenderContext } from '../producer/partitionSender.ts';
 import { SOURCE, progressOf, transactionalGroupOf } from '../transaction/input.ts';
@@ -164,17 +166,18 @@ export class Consumer<Value = Buffer, Key = Buffer> {
 
   /**
    * Commits offsets, by default the positions: inside a loop, they are past its current record. The
-   * group's last commit wins, and offsets may move backward.
+   * group's last commit wins, and offsets may move backward. It first waits for the records that the
+   * client's producers have buffered.
    * @param positions - The next record to read of each partition.
-   * @throws {WalrusError} INVALID_CONFIG without a group.
+   * @throws {WalrusError} INVALID_CONFIG without a group; the failure of a sent record.
    */
   async commit(positions?: readonly OffsetCommit[]): Promise<void> {
     if (this.#group === null) {
       throw new WalrusError('INVALID_CONFIG', 'Cannot commit offsets: the consumer has no group');
     }
     const reading = this.#reading;
-    if (positions === undefined) reading.putBacks.warnOfCommit();
-    else checkArgument('The argument of commit()', positions, POSITIONS);
+    if (positions !== undefined) checkArgument('The argument of commit()', positions, POSITIONS);
+    reading.beginCommit(positions !== undefined);
     const commits = (positions ?? this.positions).map(({ partition, offset }) => ({
       partition,
       offset: toOffset(offset),
@@ -184,8 +187,27 @@ export class Consumer<Value = Buffer, Key = Buffer> {
       if (cursor !== undefined && offset <= reading.returnedTo(cursor))
         reading.finish(cursor, offset);
     }
+    await reading.barrier.advanceOrThrow(reading.cursors);
+    await this.#store(this.#group, commits);
+  }
+
+  async #commitDone(group: GroupPositions): Promise<void> {
+    const { barrier, cursors } = this.#reading;
+    await barrier.advanceBeforeLeaving(cursors);
+    const commits = cursors.map((cursor) => ({
+      partition: cursor.read.partition,
+      offset: Math.max(committableOffset(cursor), cursor.settled) as Offset,
+      cursor,
+    }));
+    await this.#store(group, commits);
+  }
+
+  async #store(
+    group: GroupPositions,
+    commits: readonly (PartitionPosition & { readonly cursor: Cursor | undefined })[],
+  ): Promise<void> {
     await this.#checkEnds(commits);
-    await this.#group.commit(commits.map(({ partition, offset }) => ({ partition, offset })));
+    await group.commit(commits.map(({ partition, offset }) => ({ partition, offset })));
     for (const { cursor, offset } of commits) if (cursor !== undefined) cursor.settled = offset;
   }
 
@@ -238,12 +260,8 @@ export class Consumer<Value = Buffer, Key = Buffer> {
     if (!this.#isClosed && this.#group !== null && this.#options.autoCommit !== false) {
       this.#stop();
       this.#reading.putBacks.warnIfStuck();
-      const finished = this.#reading.cursors.map(({ read: { partition }, done, settled }) => ({
-        partition,
-        offset: Math.max(done, settled),
-      }));
       // Until then, the client must wait for this consumer before it closes the connections.
-      this.#closing = this.commit(finished).finally(() => {
+      this.#closing = this.#commitDone(this.#group).finally(() => {
         this.#closing = null;
         this.#onClose();
       });

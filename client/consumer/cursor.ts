@@ -18,8 +18,13 @@ export interface Cursor {
   read: ReadPartition;
   /** The next record to return. */
   position: Offset;
-  /** The first record that the program has not finished. Automatic commits store this. */
+  /** The first record that the program has not finished. */
   done: Offset;
+  /**
+   * What `done` was when all records that the client had sent were stored (commitBarrier.ts). A seek
+   * replaces the object, so that a wait from before it has no effect.
+   */
+  safe: { offset: Offset };
   /** The first record that no commit covers. An aborted transaction returns here. */
   settled: Offset;
   /** As in `NewCursor`, until a transaction has committed an offset. */

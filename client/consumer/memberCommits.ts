@@ -5,6 +5,7 @@ import { WalrusError, isWalrusError } from '../../base/errors.ts';
 import type { Offset } from '../../base/units.ts';
 import { backOffMs } from '../world.ts';
 import type { ClientWorld } from '../world.ts';
+import { committableOffset } from './commitBarrier.ts';
 import type { GroupMember } from './groupMember.ts';
 import type { Cursor } from './cursor.ts';
 import type { Reading } from './reading.ts';
@@ -33,7 +34,7 @@ export class MemberCommits {
     this.#options = options;
   }
 
-  /** Commits what the program has finished. */
+  /** Commits what the barrier has passed. */
   commit(cursors: readonly Cursor[]): Promise<void> {
     return this.untilAccepted(() => this.#save(cursors));
   }
@@ -41,7 +42,9 @@ export class MemberCommits {
   /** The same at intervals, until `stop`. */
   commitRegularly(reading: Reading): void {
     this.#timer = this.#world.clock.setTimer(AUTO_COMMIT_INTERVAL_MS, () => {
-      this.#save(reading.cursors)
+      reading.barrier
+        .advanceOrWarn(reading.cursors)
+        .then(() => this.#isOver || this.#save(reading.cursors))
         .catch((error: unknown) => {
           if (!isWalrusError(error)) throw error;
           if (!error.retriable) reading.ahead.fail(error);
@@ -89,8 +92,10 @@ export class MemberCommits {
 
   async #saveNow(cursors: readonly Cursor[]): Promise<boolean> {
     const changed = cursors
-      .filter((each) => !this.doubtful.has(each) && this.saved.get(each) !== each.done)
-      .map((cursor) => ({ cursor, offset: cursor.done }));
+      .map((cursor) => ({ cursor, offset: committableOffset(cursor) }))
+      .filter(
+        ({ cursor, offset }) => !this.doubtful.has(cursor) && this.saved.get(cursor) !== offset,
+      );
     if (changed.length === 0) return true;
     const saving = changed.slice(0, SAVED_COUNT_MAX);
     const positions = saving.map(({ cursor: { read }, offset }) => ({

@@ -12,6 +12,7 @@ import type { Offset } from '../../base/units.ts';
 import type { TopicPartition } from '../../protocol/client/fetchPositions.ts';
 import type { AbortOptions } from '../abort.ts';
 import type { Deserializers } from '../serializers.ts';
+import { CommitBarrier, committableOffset } from './commitBarrier.ts';
 import { ConsumedBatch } from './consumedBatch.ts';
 import type { ConsumedRecord, FetchedBatch } from './consumedBatch.ts';
 import type { FetchSettings, SkippedRecords } from './consumerOptions.ts';
@@ -32,6 +33,8 @@ export interface ReadingSettings extends FetchSettings, Deserializers, AbortOpti
   readonly onPassed?: (() => void) | undefined;
   /** Called after `rewind`. */
   readonly onRewound?: () => void;
+  /** Removed partitions that are still to be committed. */
+  readonly leaving?: ReadonlySet<Cursor>;
 }
 
 /** The last batch that a loop has taken, and what it was read as part of. */
@@ -62,6 +65,9 @@ export class Reading {
   readonly #cursors = new Map<string, Cursor>();
   readonly ahead: FetchAhead;
   readonly putBacks: PutBacks;
+  readonly barrier: CommitBarrier;
+  /** Transactions commit the offsets, so only they may cause records to be repeated. */
+  #isTransactional = false;
   /** The number of the loop that may read. */
   #loop = 0;
   #hand: Hand | null = null;
@@ -77,6 +83,7 @@ export class Reading {
     this.#context = context;
     this.#options = options;
     this.putBacks = new PutBacks(context.world);
+    this.barrier = new CommitBarrier(context, options.group);
     this.ahead = new FetchAhead(
       context,
       { ...options, onBufferFull: () => this.#evictPaused() },
@@ -111,6 +118,9 @@ export class Reading {
     for (const { cursor, start } of moves) {
       // Records that were returned before a forward seek still need a commit.
       if (cursor.settled === cursor.position || start < cursor.settled) cursor.settled = start;
+      // After a failed send, a seek says where to continue.
+      const isSafe = start < cursor.safe.offset || this.barrier.reported !== null;
+      cursor.safe = { offset: isSafe ? start : cursor.safe.offset };
       cursor.done = start;
       this.putBacks.forget(cursor);
       this.#refetch(cursor, start);
@@ -138,7 +148,8 @@ export class Reading {
   add({ start, mustCommitStart = false, ...place }: NewCursor): Cursor {
     const nowMs = this.#context.world.clock.monotonicMs();
     const read = readPartition({ ...place, start, nowMs });
-    const cursor = { read, position: start, done: start, settled: start, mustCommitStart };
+    const safe = { offset: start };
+    const cursor = { read, position: start, done: start, safe, settled: start, mustCommitStart };
     this.#cursors.set(keyOf(place), cursor);
     this.#partitions.push(read);
     return cursor;
@@ -188,6 +199,7 @@ export class Reading {
    *   record; CONFLICT if that record's partition is gone.
    */
   beginTransaction(): () => void {
+    this.#isTransactional = true;
     const earlier = this.putBacks.last;
     return () => {
       const { last } = this.putBacks;
@@ -258,7 +270,7 @@ export class Reading {
         hand.cursor.position = batch.nextOffset;
         yield batch;
         if (loop !== this.#loop) return;
-        hand.cursor.done = hand.cursor.position;
+        this.#finishCurrent(hand);
       }
     } finally {
       if (loop === this.#loop) this.#release();
@@ -284,11 +296,36 @@ export class Reading {
         yield record;
         if (loop !== this.#loop) return;
         hand.start = (record.offset + 1) as Offset;
-        hand.cursor.done = hand.cursor.position;
+        this.#finishCurrent(hand);
       }
     } finally {
       if (loop === this.#loop) this.#release();
     }
+  }
+
+  #finishCurrent({ cursor }: Hand): void {
+    cursor.done = cursor.position;
+    if (!this.#isStopped) this.barrier.dismiss();
+  }
+
+  /**
+   * Prepares for the program's `commit()`. Inside a loop or with offsets, that dismisses failed
+   * sends, which a `finally` after the loop must not.
+   */
+  beginCommit(hasOffsets: boolean): void {
+    if (!hasOffsets) this.putBacks.warnOfCommit();
+    if (hasOffsets || this.#isInLoop) this.barrier.dismiss();
+  }
+
+  /** Returns the records again that a failed send may stem from. */
+  #repeatUnsafe(): void {
+    if (this.barrier.reported === null || this.#isTransactional) return;
+    for (const cursor of this.#options.leaving ?? []) {
+      cursor.position = cursor.done = committableOffset(cursor);
+      cursor.safe = { offset: cursor.done };
+    }
+    this.move(this.cursors.map((cursor) => ({ cursor, start: committableOffset(cursor) })));
+    this.barrier.dismiss();
   }
 
   #openRecords<Value, Key>(handed: Handed<Value, Key> | null): RecordSource<Value, Key> | null {
@@ -308,6 +345,7 @@ export class Reading {
 
   #beginLoop(): number {
     this.#release();
+    this.#repeatUnsafe();
     this.#loop += 1;
     this.#stopWaiting?.();
     this.ahead.wake();

@@ -161,12 +161,14 @@ export class Subscription<Value = Buffer, Key = Buffer> {
 
   /**
    * Commits offsets now, by default the positions: inside a loop, they are past its current record.
-   * Partitions that are no longer assigned are skipped.
-   * @throws {WalrusError} OFFSET_OUT_OF_RANGE for records that were not returned yet.
+   * Partitions that are no longer assigned are skipped. It first waits for the records that the
+   * client's producers have buffered.
+   * @throws {WalrusError} OFFSET_OUT_OF_RANGE for records that were not returned yet; the failure
+   *   of a sent record.
    */
   async commit(positions?: readonly TopicOffsetCommit[]): Promise<void> {
-    if (positions === undefined) this.#reading.putBacks.warnOfCommit();
-    else checkArgument('The argument of commit()', positions, POSITIONS);
+    if (positions !== undefined) checkArgument('The argument of commit()', positions, POSITIONS);
+    this.#reading.beginCommit(positions !== undefined);
     const cursors = this.#assignment.owned;
     for (const { topic, partition, offset } of positions ?? cursors.map(positionOf)) {
       const cursor = cursors.find(
@@ -179,7 +181,8 @@ export class Subscription<Value = Buffer, Key = Buffer> {
       }
       this.#reading.finish(cursor, toOffset(offset));
     }
-    await this.#assignment.commits.commit(cursors);
+    await this.#reading.barrier.advanceOrThrow(cursors);
+    await this.#assignment.commitOwned(cursors);
   }
 
   /** For `Client.transaction`. */

@@ -27,6 +27,18 @@ export class Deliveries {
   /** The flushes that wait, each with its last batch and the first failure up to that one. */
   readonly #flushes = new Set<{ last: number; failure: WalrusError | null }>();
 
+  readonly #onReported: (error: WalrusError) => void;
+
+  /** @param onReported - Called when `throwFailure` throws. */
+  constructor(onReported: (error: WalrusError) => void) {
+    this.#onReported = onReported;
+  }
+
+  /** The failure that `throwFailure` would throw. */
+  get unreported(): WalrusError | null {
+    return this.#failure;
+  }
+
   get counts(): ProducerCounts {
     return {
       acknowledgedRecords: this.#acknowledgedRecords,
@@ -137,7 +149,9 @@ export class Deliveries {
   /** @throws {WalrusError} The failure of a record that was not reported otherwise; once. */
   throwFailure(): void {
     const failure = this.#failure;
+    if (failure === null) return;
     this.#failure = null;
-    if (failure !== null) throw failure;
+    this.#onReported(failure);
+    throw failure;
   }
 }

@@ -24,6 +24,7 @@ import { ANSWER_EXTRA_MS } from '../net/pool.ts';
 import type { ConnectionPool } from '../net/pool.ts';
 import type { ClientWorld } from '../world.ts';
 import { backOffMs } from '../world.ts';
+import type { SentRecords } from './sentRecords.ts';
 
 /** How often to check for batches whose time is over. */
 export const EXPIRY_CHECK_MS = 250;
@@ -87,6 +88,8 @@ export interface SenderTransaction {
 
 export interface SenderContext {
   readonly transaction?: SenderTransaction;
+  /** Shared by a client's producers and consumers. */
+  readonly sent?: SentRecords;
   readonly world: ClientWorld;
   readonly pool: ConnectionPool;
   readonly metadata: MetadataCache;

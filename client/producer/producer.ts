@@ -33,7 +33,7 @@ export class Producer<Value = Data, Key = Data> {
   readonly #accumulator: RecordAccumulator;
   readonly #serializing: SerializationQueue;
   readonly #onClose: () => void;
-  readonly #deliveries = new Deliveries();
+  readonly #deliveries: Deliveries;
   #closing: Promise<void> | null = null;
   #closeDeadlineMs = Infinity;
   #isClosed = false;
@@ -43,10 +43,21 @@ export class Producer<Value = Data, Key = Data> {
     options.signal?.throwIfAborted();
     this.#context = context;
     this.#options = options;
+    const sent = context.transaction === undefined ? context.sent : undefined;
+    this.#deliveries = new Deliveries((error) => sent?.report(error));
     this.#accumulator = new RecordAccumulator(context, options, this.#deliveries);
     const timeoutMs = deliveryTimeoutMsOf(options);
     this.#serializing = new SerializationQueue(context.world.clock, options.topic, timeoutMs);
-    this.#onClose = onClose;
+    const unregister = sent?.add({
+      settle: () => this.#settle(),
+      unreported: () => this.#deliveries.unreported,
+    });
+    this.#onClose = () => {
+      // After an abort, no call may be left to throw it.
+      if (this.#deliveries.unreported !== null) sent?.report(this.#deliveries.unreported);
+      unregister?.();
+      onClose();
+    };
     this.#unlisten = onAbort(options.signal, () => this.abort());
   }
 
@@ -208,6 +219,12 @@ export class Producer<Value = Data, Key = Data> {
     const failure = await abortable(options, () => this.#deliveries.allSettled(sealing));
     this.#deliveries.throwFailure();
     if (failure !== null) throw failure;
+  }
+
+  /** Like `flush`, but leaves failures to the program's next call. */
+  #settle(): Promise<unknown> | null {
+    if (this.bufferedBytes === 0 && this.#serializing.isEmpty) return null;
+    return this.#deliveries.allSettled(this.#sealAll());
   }
 
   /** @returns a promise if that has to wait for serializers. */
