@@ -42,6 +42,7 @@ const EXPLAINED: Readonly<Record<string, RegExp>> = {
   'a definition is repeated': /^valid \/ invalid: .* is already defined/,
   'an object refers to a named type': /"type" MUST be a primitive type .* \/ valid$/,
   'Java fails on a default of a recursive type': /Schema fields not set yet \/ (?!invalid)/,
+  'a logical type changes': /^compatible.* \/ incompatible: .* changes the logical type/,
   'Java withdraws its verdict when it checks again': /^compatible: withdrawn \/ incompatible/,
 };
 

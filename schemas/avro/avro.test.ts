@@ -33,6 +33,14 @@ function state(symbols: string[], rest: object = {}): object {
   return { type: 'enum', name: 'State', symbols, ...rest };
 }
 
+function logical(type: string, logicalType: string): object {
+  return { type, logicalType };
+}
+
+function decimal(precision: number, scale: number): object {
+  return { ...logical('bytes', 'decimal'), precision, scale };
+}
+
 function compare(newJson: unknown, oldJson: unknown, direction: Direction = 'backward'): string[] {
   return AVRO_FORMAT.findIncompatibilities(parse(newJson), parse(oldJson), direction).map(
     ({ path, problem, remedy }) => `${path}: ${problem}; ${remedy}`,
@@ -226,6 +234,30 @@ describe('findIncompatibilities()', () => {
       'F: the new schema changes the size from 1 to 2 bytes',
     ],
     [
+      'a new scale',
+      order(decimal(12, 4)),
+      order(decimal(10, 2)),
+      'Order.f: the new schema changes the logical type from decimal with scale 2 to decimal with scale 4',
+    ],
+    [
+      'a new scale of a fixed',
+      { ...decimal(9, 1), type: 'fixed', name: 'F', size: 4 },
+      { ...decimal(9, 0), type: 'fixed', name: 'F', size: 4 },
+      'keep decimal with scale 0, and add another field for decimal with scale 1',
+    ],
+    [
+      'a new unit beside a branch that fits too',
+      order(['double', logical('long', 'timestamp-micros')]),
+      order(logical('long', 'timestamp-millis')),
+      'from timestamp-millis to timestamp-micros',
+    ],
+    [
+      'a promotion to another logical type',
+      order(logical('long', 'time-micros')),
+      order(logical('int', 'time-millis')),
+      'from time-millis to time-micros',
+    ],
+    [
       'an ambiguous alias',
       order('int', { aliases: ['g'] }),
       record('Order', { name: 'f', type: 'int' }, { name: 'g', type: 'int' }),
@@ -234,6 +266,22 @@ describe('findIncompatibilities()', () => {
   ])('explains %s', (_, newJson, oldJson, message) => {
     expect(compare(newJson, oldJson)).toEqual([expect.stringContaining(message)]);
     expect(compare(oldJson, newJson, 'forward')).toHaveLength(1);
+  });
+
+  test('lets a decimal gain digits, but not lose them', () => {
+    expect(compare(decimal(12, 2), decimal(10, 2), 'backward')).toEqual([]);
+    expect(compare(decimal(12, 2), decimal(10, 2), 'forward')).toEqual([]);
+    expect(compare(decimal(8, 2), decimal(10, 2))).toEqual([
+      '(root): the new schema changes the precision from 10 to 8 digits; keep the precision 10',
+    ]);
+  });
+
+  test.each([
+    ['long', logical('long', 'timestamp-millis')],
+    [logical('long', 'date'), logical('long', 'timestamp-millis')],
+    [logical('string', 'varchar'), logical('string', 'uuid')],
+  ])('lets %j and %j replace each other', (one, other) => {
+    expect([...compare(one, other), ...compare(other, one)]).toEqual([]);
   });
 
   test('explains a forward failure as a change of the new schema', () => {

@@ -37,8 +37,8 @@ export function findAvroIncompatibilities(
   direction: Direction,
 ): Incompatibility[] {
   const path = isNamed(newType) ? newType.name : ROOT_PATH;
-  const comparisons =
-    direction === 'backward' ? compareAll(newType, oldType) : compareAll(oldType, newType);
+  const [reader, writer] = direction === 'backward' ? [newType, oldType] : [oldType, newType];
+  const comparisons = compareAll(reader, writer, direction);
   const root = comparisons?.[0];
   if (comparisons === null || root === undefined) return [{ path: shorten(path), ...TOO_COMPLEX }];
   const failed = findFailures(comparisons);
@@ -46,7 +46,7 @@ export function findAvroIncompatibilities(
 }
 
 /** Returns every pair that the given one depends on, after that one; null if there are too many. */
-function compareAll(reader: AvroType, writer: AvroType): Comparison[] | null {
+function compareAll(reader: AvroType, writer: AvroType, direction: Direction): Comparison[] | null {
   const comparisons: Comparison[] = [];
   const byTypes = new Map<AvroType, Map<AvroType, Comparison>>();
   const findOrAdd = (pair: { reader: AvroType; writer: AvroType }): Comparison => {
@@ -62,7 +62,7 @@ function compareAll(reader: AvroType, writer: AvroType): Comparison[] | null {
   let stepCount = 0;
   // The loop also reaches the comparisons that it adds.
   for (const each of comparisons) {
-    const { mismatches, pairs, isChoice = false } = resolve(each.reader, each.writer);
+    const { mismatches, pairs, isChoice = false } = resolve(each.reader, each.writer, direction);
     stepCount += pairs.length + Math.max(countParts(each.reader), countParts(each.writer));
     if (stepCount > STEP_COUNT_MAX) return null;
     each.mismatches = mismatches;

@@ -36,6 +36,10 @@ function explainBackward(mismatch: Mismatch): Explanation {
     }
     case 'size':
       return explainSize(mismatch.writerBytes, mismatch.readerBytes);
+    case 'meaning':
+      return explainMeaning(mismatch.writer, mismatch.reader);
+    case 'precision':
+      return explainPrecision(mismatch.writerDigits, mismatch.readerDigits);
     case 'symbols':
       return {
         problem: `the new schema's enum lacks ${showList(mismatch.symbols, showName)}`,
@@ -77,6 +81,10 @@ function explainForward(mismatch: Mismatch): Explanation {
     }
     case 'size':
       return explainSize(mismatch.readerBytes, mismatch.writerBytes);
+    case 'meaning':
+      return explainMeaning(mismatch.reader, mismatch.writer);
+    case 'precision':
+      return explainPrecision(mismatch.readerDigits, mismatch.writerDigits);
     case 'symbols': {
       const symbols = showList(mismatch.symbols, showName);
       return {
@@ -97,6 +105,20 @@ function explainForward(mismatch: Mismatch): Explanation {
       };
     }
   }
+}
+
+function explainMeaning(oldName: string, newName: string): Explanation {
+  return {
+    problem: `the new schema changes the logical type from ${oldName} to ${newName}, so readers would get other values`,
+    remedy: `keep ${oldName}, and add another field for ${newName}`,
+  };
+}
+
+function explainPrecision(oldDigits: number, newDigits: number): Explanation {
+  return {
+    problem: `the new schema changes the precision from ${oldDigits} to ${newDigits} digits`,
+    remedy: `keep the precision ${oldDigits}`,
+  };
 }
 
 function explainSize(oldBytes: number, newBytes: number): Explanation {

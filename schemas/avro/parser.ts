@@ -12,6 +12,7 @@ import type { JsonArray, JsonObject, JsonValue } from '../document/value.ts';
 import { fieldForm, namedForm, unnamedForm } from './canonical.ts';
 import { checkDefaults, isSignedInteger } from './defaults.ts';
 import { printDefinition } from './definitions.ts';
+import { readMeaning } from './meaning.ts';
 import { checkLength, checkName, checkTypeName, qualify } from './names.ts';
 import { invalidSchema, isNamed, PRIMITIVE_KINDS, ROOT_PATH, showType } from './types.ts';
 import type { AvroType, Field, Named, NamedType, RecordType } from './types.ts';
@@ -80,7 +81,8 @@ export class AvroParser {
         return this.#parseCollection(kind, json, place);
       default: {
         const { type, form } = this.#resolve(kind, place);
-        return { type, form: unnamedForm(json, { type: form }) };
+        const meant = isNamed(type) ? type : { ...type, meaning: readMeaning(type.kind, json) };
+        return { type: meant, form: unnamedForm(json, { type: form }) };
       }
     }
   }
@@ -184,7 +186,8 @@ export class AvroParser {
     const size = json.get('size');
     if (!isSignedInteger(size, 32) || size.toNumber() < 0)
       throw invalidSchema(place.path, 'a fixed type needs "size", a number of bytes');
-    const type: NamedType = { kind: 'fixed', ...named, sizeBytes: size.toNumber() };
+    const meaning = readMeaning('fixed', json);
+    const type: NamedType = { kind: 'fixed', ...named, sizeBytes: size.toNumber(), meaning };
     this.#declare(type, place);
     return { type: this.#firstDefinition(type, place), form: namedForm(json, named, {}) };
   }

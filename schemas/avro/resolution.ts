@@ -1,7 +1,9 @@
 /**
  * The rules of "Schema Resolution" in Avro's specification, as Java's `SchemaCompatibility` applies
- * them. Each call compares one level of two types, and names the pairs of types below it.
+ * them, and that a logical type keeps its meaning. Each call compares one level of two types, and
+ * names the pairs of types below it.
  */
+import type { Direction } from '../format.ts';
 import { isNamed } from './types.ts';
 import type { AvroType, EnumType, Field, NamedType, RecordType, UnionType } from './types.ts';
 
@@ -18,6 +20,8 @@ export type Mismatch =
   | { readonly kind: 'type' | 'branch'; readonly reader: AvroType; readonly writer: AvroType }
   | { readonly kind: 'name'; readonly reader: NamedType; readonly writer: NamedType }
   | { readonly kind: 'size'; readonly readerBytes: number; readonly writerBytes: number }
+  | { readonly kind: 'meaning'; readonly reader: string; readonly writer: string }
+  | { readonly kind: 'precision'; readonly readerDigits: number; readonly writerDigits: number }
   | { readonly kind: 'symbols'; readonly symbols: readonly string[] }
   | { readonly kind: 'missingField'; readonly field: string }
   | { readonly kind: 'ambiguousField'; readonly field: string; readonly matches: string[] };
@@ -48,7 +52,7 @@ export function countParts(type: AvroType): number {
   }
 }
 
-export function resolve(reader: AvroType, writer: AvroType): Resolution {
+export function resolve(reader: AvroType, writer: AvroType, direction: Direction): Resolution {
   if (writer.kind === 'union') {
     const pairs = writer.branches.map((branch) => ({ reader, writer: branch, step: '' }));
     return { mismatches: [], pairs };
@@ -56,6 +60,8 @@ export function resolve(reader: AvroType, writer: AvroType): Resolution {
   if (reader.kind === 'union') return chooseBranch(reader, writer);
   if (!isKindReadable(reader, writer))
     return { mismatches: [{ kind: 'type', reader, writer }], pairs: [] };
+  const changed = compareMeanings(reader, writer, direction);
+  if (changed !== null) return { mismatches: [changed], pairs: [] };
   if (isNamed(reader) && isNamed(writer)) return resolveNamed(reader, writer);
   if ('element' in reader && 'element' in writer) {
     const step = reader.kind === 'array' ? '[]' : '{}';
@@ -68,13 +74,33 @@ function isKindReadable(reader: AvroType, writer: AvroType): boolean {
   return reader.kind === writer.kind || (PROMOTIONS[reader.kind]?.includes(writer.kind) ?? false);
 }
 
+/** A logical type may be added or removed, and a new schema may allow a decimal more digits. */
+function compareMeanings(
+  readerType: AvroType,
+  writerType: AvroType,
+  direction: Direction,
+): Mismatch | null {
+  const reader = 'meaning' in readerType ? readerType.meaning : undefined;
+  const writer = 'meaning' in writerType ? writerType.meaning : undefined;
+  if (reader === undefined || writer === undefined) return null;
+  if (reader.name !== writer.name)
+    return { kind: 'meaning', reader: reader.name, writer: writer.name };
+  const { precision: readerDigits = Infinity } = reader;
+  const { precision: writerDigits = 0 } = writer;
+  const isNarrowed = direction === 'backward' && readerDigits < writerDigits;
+  return isNarrowed ? { kind: 'precision', readerDigits, writerDigits } : null;
+}
+
 function chooseBranch(reader: UnionType, writer: AvroType): Resolution {
   const index = indexBranches(reader);
   const keys = isNamed(writer) ? branchKeys(writer, [writer.fullName]) : [''];
-  const pairs = keys
+  const readable = keys
     .flatMap((key) => index.get(key) ?? [])
-    .filter((branch) => isKindReadable(branch, writer))
-    .map((branch) => ({ reader: branch, writer, step: '' }));
+    .filter((branch) => isKindReadable(branch, writer));
+  // A reader takes the branch of the same kind, or else the first that it can promote to.
+  const sameKind = readable.filter(({ kind }) => kind === writer.kind);
+  const taken = sameKind.length > 0 ? sameKind : readable.slice(0, 1);
+  const pairs = taken.map((branch) => ({ reader: branch, writer, step: '' }));
   if (pairs.length > 0) return { mismatches: [], pairs, isChoice: true };
   return { mismatches: [{ kind: 'branch', reader, writer }], pairs };
 }

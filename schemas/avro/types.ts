@@ -14,8 +14,16 @@ export const PRIMITIVE_KINDS = [
   'string',
 ] as const;
 
+/** A logical type. Two with the same name read a stored value alike. */
+export interface Meaning {
+  readonly name: string;
+  /** A decimal's greatest number of digits. */
+  readonly precision?: number | undefined;
+}
+
 export interface PrimitiveType {
   readonly kind: (typeof PRIMITIVE_KINDS)[number];
+  readonly meaning?: Meaning | undefined;
 }
 
 export interface CollectionType {
@@ -64,6 +72,7 @@ export interface EnumType extends Named {
 export interface FixedType extends Named {
   readonly kind: 'fixed';
   readonly sizeBytes: number;
+  readonly meaning: Meaning | undefined;
 }
 
 export type NamedType = RecordType | EnumType | FixedType;
