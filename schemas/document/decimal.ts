@@ -44,6 +44,11 @@ export class Decimal {
     return this.#exponent >= 0;
   }
 
+  /** Without leading and trailing zeros, but at least 1. */
+  get digitCount(): number {
+    return String(this.#coefficient).replace('-', '').length;
+  }
+
   /** Returns -1, 0 or 1 if this number is less than, equal to or greater than the other. */
   compare(other: Decimal): number {
     const [left, right] = this.#alignWith(other);

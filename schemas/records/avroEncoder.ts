@@ -1,7 +1,7 @@
 /** Writes Avro's binary form of what avroDecoder.ts returns. */
 import { BinaryWriter } from '@bufbuild/protobuf/wire';
 import type { AvroKind, AvroType } from './avroTypes.ts';
-import { parseShownBytes, parseShownNumber } from './logicalTypes.ts';
+import { isTime, parseShownBytes, parseShownNumber } from './logicalTypes.ts';
 import {
   FieldError,
   VALUE_COUNT_MAX,
@@ -12,6 +12,7 @@ import {
   toFields,
   toFloat,
   toList,
+  toNearestFloat,
   toText,
 } from './values.ts';
 
@@ -52,12 +53,22 @@ function namedBranch({ branches }: AvroKind<'union'>, value: unknown): AvroType 
   return names.length === 1 ? branches.find(({ name }) => name === names[0]) : undefined;
 }
 
-/** The branches to try, in order. A string is a number or bytes only if it can be nothing else. */
+/** The branches to try, in order. */
 function candidatesFor({ branches }: AvroKind<'union'>, value: unknown): AvroType[] {
   if (isFields(value)) return branches.filter(isShownAsObject);
   if (value === null) return branches.filter(({ kind }) => kind === 'null');
-  const isText = ({ kind }: AvroType): number => Number(kind === 'string' || kind === 'enum');
-  return branches.filter(({ kind }) => kind !== 'null').sort((a, b) => isText(b) - isText(a));
+  return branches.filter(({ kind }) => kind !== 'null').sort((a, b) => rankOf(a) - rankOf(b));
+}
+
+/**
+ * The less a type changes a value, the lower. A string is a number or bytes only if it can be
+ * nothing else, and the same holds for a number as a count of days or seconds.
+ */
+function rankOf(type: AvroType): number {
+  if (type.kind === 'string' || type.kind === 'enum') return 0;
+  if (type.kind === 'double') return 2;
+  if (type.kind === 'float') return 3;
+  return isTime(type) ? 4 : 1;
 }
 
 function listed(names: readonly string[]): string {
@@ -96,11 +107,13 @@ class Writer {
 
   #writePrimitive(type: AvroType, value: unknown): void {
     const output = this.#output;
+    // Every reader rounds a default.
+    const convert = this.#isDefault ? toNearestFloat : toFloat;
     if (type.kind === 'null') {
       if (value !== null) throw mismatch('null', value);
     } else if (type.kind === 'boolean') output.bool(toBoolean(value));
-    else if (type.kind === 'float') output.float(Math.fround(toFloat(value, 32)));
-    else if (type.kind === 'double') output.double(toFloat(value, 64));
+    else if (type.kind === 'float') output.float(convert(value, 32));
+    else if (type.kind === 'double') output.double(convert(value, 64));
     else if (type.kind === 'string') this.#writeString(value);
     else output.sint64(parseShownNumber(value, type, type.kind === 'int' ? 32 : 64));
   }

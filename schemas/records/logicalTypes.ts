@@ -60,6 +60,10 @@ for (const [unit, digits] of Object.entries({ millis: 3, micros: 6, nanos: 9 }))
   });
 }
 
+export function isTime({ logicalType = '' }: Annotated): boolean {
+  return NUMBER_FORMS.has(logicalType);
+}
+
 /** Shows an int or a long. */
 export function shownNumber(value: bigint, { logicalType = '' }: Annotated): number | string {
   return NUMBER_FORMS.get(logicalType)?.show(value) ?? exact(value);
@@ -77,16 +81,18 @@ export function shownBytes(bytes: Uint8Array, { logicalType, scale = 0 }: Annota
   return { months: next(), days: next(), milliseconds: next() };
 }
 
-/** The inverse of `shownNumber`. It also takes the plain number. */
+/** The inverse of `shownNumber`. It also takes the plain number, but not as a text. */
 export function parseShownNumber(
   value: unknown,
   { logicalType = '' }: Annotated,
   bits: 32 | 64,
 ): bigint {
   const form = NUMBER_FORMS.get(logicalType);
-  if (form === undefined || typeof value !== 'string' || /^-?\d+$/.test(value))
-    return toInteger(value, bits);
-  const count = form.parse(value);
+  if (form === undefined || typeof value !== 'string') return toInteger(value, bits);
+  // "20260131" means a day in 2026. Only a count beyond every calendar is shown in digits.
+  const isCount =
+    /^-?\d{1,20}$/.test(value) && shownNumber(BigInt(value), { logicalType }) === value;
+  const count = isCount ? BigInt(value) : form.parse(value);
   if (count !== undefined && BigInt.asIntN(bits, count) === count) return count;
   throw mismatch(`a ${logicalType} such as ${form.show(0n)}`, value);
 }

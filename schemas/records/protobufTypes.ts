@@ -76,7 +76,7 @@ export const SCALARS: Readonly<Record<ScalarType, Scalar>> = {
   [ScalarType.FLOAT]: {
     wire: Bit32,
     read: (input) => exact(input.float()),
-    write: (output, value) => output.float(Math.fround(toFloat(value, 32))),
+    write: (output, value) => output.float(toFloat(value, 32)),
   },
   [ScalarType.FIXED64]: {
     wire: Bit64,

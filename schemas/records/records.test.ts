@@ -124,6 +124,42 @@ test('Avro: numbers keep their digits, and missing fields get their defaults', (
   });
 });
 
+const DATE = { type: 'int', logicalType: 'date' };
+
+test.each([
+  [['float', 'double'], '1234567.89', '1234567.89'],
+  [['float', 'double'], '0.1', '0.1'],
+  [['double', 'long'], '9007199254740993', '"9007199254740993"'],
+  [['float', 'long'], '100000000000', '100000000000'],
+  [[DATE, 'double'], '20260131', '20260131'],
+  ['float', '0.1', '0.1'],
+  ['float', '0.10000000149011612', '0.1'],
+  ['double', '5.684341886080802e-14', '5.684341886080802e-14'],
+  ['double', '5e-324', '5e-324'],
+  [DATE, '1', '"1970-01-02"'],
+])('Avro: %j stores %s', (schema, text, shown) => {
+  const codec = codecOf('AVRO', schema);
+  expect(codec.decodeText(codec.encodeText(text))).toBe(shown);
+});
+
+test.each([
+  ['float', '1234567.89', 'a number of 32 bits would store 1234567.89 as 1234567.875'],
+  [['null', 'float'], '16777217', 'would store 16777217 as 16777216'],
+  ['float', '1e-50', 'would store 1e-50 as 0'],
+  ['double', '9007199254740993', 'would store 9007199254740993 as 9007199254740992'],
+  ['double', '1e-400', 'would store 1e-400 as 0'],
+  [DATE, '"20260131"', 'expected a date such as 1970-01-01, not "20260131"'],
+  [{ type: 'long', logicalType: 'timestamp-millis' }, '"20260131"', 'expected a timestamp-millis'],
+])('Avro: %j rejects %s', (schema, text, message) => {
+  expect(() => codecOf('AVRO', schema).encodeText(text)).toThrow(message);
+});
+
+test('Avro: a default is rounded, as readers round it', () => {
+  const fields = [{ name: 'pi', type: 'float', default: Math.PI }];
+  const codec = codecOf('AVRO', { type: 'record', name: 'A', fields });
+  expect(codec.decode(codec.encode({}))).toEqual({ pi: 3.1415927 });
+});
+
 test('Avro: generated values come back with the same bytes', () => {
   const leaves = ['null', 'boolean', 'int', 'long', 'double', 'string', 'bytes'];
   const named = [{ type: 'enum', name: 'E', symbols: ['AAAA'] }, record('R', { int: 'int' })];
@@ -274,6 +310,23 @@ test('JSON Schema: values are validated, with references, and keep their digits'
   expect(() => codec.encode({ items: [{ 'a/b': 1 }] })).toThrow('["a/b"]: it is not allowed');
   expect(() => codec.encode({})).toThrow('required property "items"');
   expect(() => codec.decode([123])).toThrow('JSON');
+});
+
+test.each([
+  [{ pattern: '^\\d{3}\\-\\d{4}$' }, '555-0100', '555.0100'],
+  [{ pattern: '^[\\w-.]+\\@[.-\\d]+$' }, 'a-b.c@1-2', 'a,b@1'],
+  [{ pattern: '\\A{[a-c\\_]{2}}]\\z' }, '{a_}]', '{a-}]'],
+  [{ pattern: '^\\p{L}[\\p{N}-]\\.\\u{1F9AD}\\\\$' }, 'é-.🦭\\', 'é-a🦭\\'],
+  [{ patternProperties: { '^x\\-': { type: 'string' } } }, { 'x-a': '' }, { 'x-a': 1 }],
+  [{ properties: { enum: { pattern: '\\-' } } }, { enum: '-' }, { enum: '' }],
+  [{ const: { pattern: '\\-' } }, { pattern: '\\-' }, { pattern: '-' }],
+  [{ $schema: 'http://json-schema.org/draft-06/schema#', exclusiveMinimum: 1 }, 2, 1],
+  [{ $schema: 'http://json-schema.org/schema#', type: 'object' }, {}, []],
+  [{ $schema: 'http://json-schema.org/draft/2020-12/schema', prefixItems: [false] }, [], [1]],
+])('JSON Schema: %j takes %j, but not %j', (schema, valid, invalid) => {
+  const codec = codecOf('JSON', schema);
+  expect(codec.decode(codec.encode(valid))).toEqual(valid);
+  expect(() => codec.encode(invalid)).toThrow(/^(?!Invalid regular)/);
 });
 
 /** From the serializers of confluent-kafka for Python, with the values that they were given. */

@@ -1,13 +1,16 @@
 /** The JSON values that stand for records, and the errors that name a place in one. */
 import { fromBase64 } from '../../base/binary/base64.ts';
 import { messageOf } from '../../base/errors.ts';
+import { Decimal } from '../document/decimal.ts';
 
 /** Nulls take no bytes, and unions are tried in turn, so a record's size bounds no work. */
 export const VALUE_COUNT_MAX = 2_000_000;
 const SHOWN_LENGTH_MAX = 40;
 const PATH_COUNT_MAX = 20;
-/** A double holds 15 digits. */
-const MAY_LOSE_DIGITS = /\d[\d.]{15}/;
+/** A double holds 15 digits, and fewer below 1e-308. */
+const MAY_LOSE_DIGITS = /\d(?:[\d.]{15}|[eE]-\d{3})/;
+/** The most that `toPrecision` gives. */
+const FLOAT_DIGITS_MAX = 100;
 const STRING_OR_SPACE = /("[^"\\]*(?:\\[^][^"\\]*)*")|\s+/g;
 const NON_FINITE = ['NaN', 'Infinity', '-Infinity'];
 
@@ -133,10 +136,23 @@ export function toInteger(value: unknown, bits: 32 | 64, isSigned = true): bigin
   throw mismatch(`${isSigned ? 'an' : 'an unsigned'} integer of ${bits} bits`, value);
 }
 
+/** Rejects a number unless every digit of it survives. */
 export function toFloat(value: unknown, bits: 32 | 64): number {
+  const stored = toNearestFloat(value, bits);
+  if (typeof value === 'string' || stored === value) return stored;
+  const text = value instanceof LongNumber ? value.text : JSON.stringify(value);
+  const given = Decimal.parse(text);
+  if (given !== null && given.digitCount <= FLOAT_DIGITS_MAX) {
+    const spellings = [stored.toPrecision(given.digitCount), String(stored)];
+    if (spellings.some((each) => Decimal.parse(each)?.compare(given) === 0)) return stored;
+  }
+  throw new FieldError(`a number of ${bits} bits would store ${show(value)} as ${stored}`);
+}
+
+export function toNearestFloat(value: unknown, bits: 32 | 64): number {
   if (typeof value === 'string' && NON_FINITE.includes(value)) return Number(value);
   const number = value instanceof LongNumber ? Number(value.text) : value;
-  if (typeof number === 'number' && Number.isFinite(bits === 32 ? Math.fround(number) : number))
-    return number;
+  const stored = typeof number === 'number' && bits === 32 ? Math.fround(number) : number;
+  if (typeof stored === 'number' && Number.isFinite(stored)) return stored;
   throw mismatch(`a number of ${bits} bits`, value);
 }
