@@ -12,6 +12,7 @@ const EVENTS_SHOWN = 8;
 const OPERATOR_SILENT_MS = 60_000;
 /** Those that the first lines do not tell already, and what each is when all is well. */
 const OTHERS: Readonly<Record<string, Condition['status']>> = {
+  PortsClosed: 'True',
   Degraded: 'False',
   DrainBlocked: 'False',
   UpgradeBlocked: 'False',

@@ -183,3 +183,9 @@ test('the console opens all the same if the first user is rejected', async () =>
   expect(said).toContain('cannot sign in as sea-app: Wrong password');
   expect(opened).toMatch(/^http:\/\/127\.0\.0\.1:\d+\/console\/\n$/);
 });
+
+test('the status names an open client port', async () => {
+  world.apply('pond', { security: { accessControl: 'Disabled' } });
+  await world.settle('pond', 5 * MINUTE_MS);
+  expect(await kube('status', 'pond')).toMatch(/^PortsClosed:? +ClientPortOpen: Anybody/m);
+});
