@@ -212,3 +212,11 @@ scenario("a crash at the first record of from: 'latest' does not skip it", async
   const { positions } = await client.subscribe(options);
   expect(positions).toEqual([{ topic, partition: 0, offset: 1 }]);
 });
+
+scenario("a standalone consumer's next run does not look for 'latest' again", async (client) => {
+  const topic = await node.topic(client, ['old']);
+  const options = { topic, group: topic, from: 'latest' } as const;
+  (await client.consumer(options)).abort();
+  await (await client.producer({ topic })).deliver({ value: 'new' });
+  expect((await client.consumer(options)).positions).toEqual([{ partition: 0, offset: 1 }]);
+});

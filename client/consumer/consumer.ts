@@ -318,6 +318,15 @@ export class Consumer<Value = Buffer, Key = Buffer> {
       const mustCommitStart = known === undefined && from.type !== 'earliest';
       this.#reading.add({ topic, partition, start, isNamed, mustCommitStart });
     }
+    await this.#commitStarts();
+  }
+
+  /** Otherwise, the next run would evaluate `from` again, and skip the records in between. */
+  async #commitStarts(): Promise<void> {
+    const starts = this.#reading.cursors
+      .filter(({ mustCommitStart, read }) => mustCommitStart && !read.isNamed)
+      .map(({ read: { partition }, position: offset }) => ({ partition, offset }));
+    if (this.#options.autoCommit !== false && starts.length > 0) await this.#group?.commit(starts);
   }
 
   /** Where partitions without a committed offset start. */

@@ -1,7 +1,7 @@
 /** What offset commits need to know about a client's producers, except those of transactions. */
 import type { WalrusError } from '../../base/errors.ts';
 
-export interface RecordSender {
+interface RecordSender {
   /** Sends what is buffered, and resolves once that is stored or has failed; null if nothing is. */
   settle(): Promise<unknown> | null;
   /** The failure of a buffered record that no call has thrown yet. */
