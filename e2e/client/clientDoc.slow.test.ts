@@ -32,7 +32,8 @@ let folder: string;
 let cluster: TestCluster;
 beforeAll(async () => {
   folder = fs.mkdtempSync(path.join(os.tmpdir(), 'walrus-client-doc-'));
-  cluster = await startCluster();
+  // One example adds an ACL, which needs access control.
+  cluster = await startCluster({ settings: { accessControl: 'log', superUsers: ['admin'] } });
 }, TEST_MS_MAX);
 afterAll(async () => {
   await cluster.stop();
