@@ -283,6 +283,7 @@ export class WalrusNode {
     parts.repair.start();
     parts.scrub.start();
     parts.deletion.start();
+    storage.eraser.begin(this.#options.erasure);
     parts.cleaner.start();
     parts.tiering.start();
     parts.host.limitMemory(this.#world.heapBytes ?? Infinity);

@@ -32,7 +32,8 @@ function open() {
     delete: (id: number) => events.push(`delete ${id}`),
     flushCatalog: (done: (typeof flushes)[number]) => flushes.push(done),
   };
-  const options = { diskId: place(1).diskId, clock, logger: SILENT, metadata, host };
+  const storage = { eraseSoon: (id: number) => events.push(`erase ${id}`) };
+  const options = { diskId: place(1).diskId, clock, logger: SILENT, metadata, host, storage };
   const deletion = new Deletion(options as unknown as DeletionOptions);
   const flush = async (error: WalrusError | null = null): Promise<void> => {
     flushes.shift()?.(error);

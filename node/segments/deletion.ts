@@ -10,6 +10,8 @@ import type { SegmentId } from '../../base/units.ts';
 import type { ReplicaHost } from '../replication/replicaHost.ts';
 import { segmentsToDelete } from '../state/queries.ts';
 import type { MetadataService } from '../metadata/types.ts';
+import type { StorageEngine } from '../storage/types.ts';
+import { isDeletedExplicitly } from './explicitDeletion.ts';
 
 /** Segments confirmed with one command. */
 const CONFIRM_COUNT_MAX = 256;
@@ -21,6 +23,7 @@ export interface DeletionOptions {
   readonly logger: Logger;
   readonly metadata: MetadataService;
   readonly host: ReplicaHost;
+  readonly storage: Pick<StorageEngine, 'eraseSoon'>;
 }
 
 export class Deletion {
@@ -49,11 +52,14 @@ export class Deletion {
 
   #run(): void {
     if (!this.#isStarted || this.#isRunning || this.#isStopped) return;
-    const { metadata, diskId, host } = this.#options;
+    const { metadata, diskId, host, storage, clock } = this.#options;
     const due = segmentsToDelete(metadata.state, diskId).slice(0, CONFIRM_COUNT_MAX);
     if (due.length === 0) return;
     this.#isRunning = true;
     const segmentIds = due.map((segment) => segment.segmentId);
+    for (const segment of due)
+      if (isDeletedExplicitly(metadata.state, segment, clock.wallMs()))
+        storage.eraseSoon(segment.segmentId);
     for (const segmentId of segmentIds) host.delete(segmentId);
     host.flushCatalog((error) => {
       if (error === null) void this.#confirm(segmentIds);

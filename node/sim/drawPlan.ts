@@ -44,6 +44,7 @@ const SPECIAL: readonly ScenarioKind[] = [
   'returningNode',
   'journaledWrites',
   'expiredReplicas',
+  'erasedReplicas',
   'lateConfirmations',
   'directWrites',
   ...(Object.keys(FOCUSED_ON_WORKLOADS) as ScenarioKind[]),

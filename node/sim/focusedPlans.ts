@@ -141,6 +141,13 @@ export const FOCUSED_BY_KIND: Readonly<Partial<Record<ScenarioKind, Partial<RunP
     config: { ...LONG_SEGMENTS, maxSegmentEntries: 10 },
     endsWithPowerFailure: true,
   },
+  erasedReplicas: {
+    storage: { ...SIM_STORAGE.journaled, erasure: { tickMs: 10, urgentMs: 20, routineMs: 48 } },
+    retentionMs: 2000,
+    recordsPerProducer: 200,
+    config: { ...LONG_SEGMENTS, maxSegmentEntries: 10 },
+    endsWithPowerFailure: true,
+  },
   noFaults: {
     putCount: 300,
     partitionsPerTopic: 1,

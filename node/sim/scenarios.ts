@@ -169,6 +169,8 @@ export const SCENARIOS = {
   noFaults: () => null,
   /** The same, with retention, which deletes replicas before the final power failure. */
   expiredReplicas: () => null,
+  /** The same, while the freed blocks are reused and zeroed. */
+  erasedReplicas: () => null,
   /** Some messages are late, because of what `--focus` adds to the plan, while records commit. */
   lateConfirmations: () => null,
   /**

@@ -11,6 +11,7 @@ import type { SpaceMarks } from '../segments/diskSpace.ts';
 import type { ScrubSettings } from '../repair/scrubRate.ts';
 import type { RaftDriverSettings } from '../raft/driver/options.ts';
 import type { ClusterConfig } from '../state/types.ts';
+import type { ErasureTiming } from '../storage/erasure/eraser.ts';
 import { journalWithin, type JournalSettings } from '../storage/journal.ts';
 import type { StreamRules } from '../storage/streamWriter.ts';
 import { MIB, nodeId } from '../../base/units.ts';
@@ -64,6 +65,8 @@ export interface WalrusNodeOptions {
   /** Whether streams that nobody reads may bypass the page cache. */
   readonly directWrites: boolean | StreamRules;
   readonly journal: JournalSettings;
+  /** Default: `ERASURE_TIMING`. */
+  readonly erasure?: ErasureTiming;
   /** Default: `REPLAY_BYTES_MAX`. */
   readonly replayBytesMax?: number;
   /** Settings of the metadata's log that differ from the defaults. */

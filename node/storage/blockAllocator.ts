@@ -10,8 +10,9 @@ import { ChunkTable } from './chunkTable.ts';
 import { FreeBlocks } from './freeBlocks.ts';
 import { BLOCK_CLASS_BYTES, blockBytes, CHUNK_BYTES, CHUNK_CLASS } from './geometry.ts';
 import type { BlockRef } from './replicaRecord.ts';
+import type { ByteRange } from './seek.ts';
 
-type Block = Pick<BlockRef, 'address' | 'blockClass'>;
+export type Block = Pick<BlockRef, 'address' | 'blockClass'>;
 
 /**
  * Allocates blocks by size class. The most recently freed ones are used first, but on a shared disk
@@ -29,6 +30,8 @@ export class BlockAllocator {
   takenBytes = 0;
   /** Called when a chunk was taken, so that new ones can be prepared. */
   onChunkTaken: () => void = () => undefined;
+  /** Called when a block becomes free, with its old content. */
+  onFreed: (block: Block) => void = () => undefined;
 
   /** @param used - Every block that is in use. */
   constructor(arenas: ArenaSet, used: readonly Block[]) {
@@ -73,6 +76,27 @@ export class BlockAllocator {
   /** Whether the space at an address may hold old data, which the page cache no longer has. */
   isReused(address: number): boolean {
     return !this.#chunks.isNew(chunkOf(address));
+  }
+
+  /** Whether a chunk is free, or has a free block. */
+  hasFreeSpace(chunk: number): boolean {
+    return this.#chunks.blockCount(chunk) === 0 || this.#freePositionsIn(chunk).length > 0;
+  }
+
+  /** How a chunk is divided. One that is free, or part of a larger block, counts as one block. */
+  blocksOf(chunk: number): (ByteRange & { readonly isFree: boolean })[] {
+    if (this.#chunks.blockCount(chunk) === 0)
+      return [{ address: chunk, end: chunk + CHUNK_BYTES, isFree: true }];
+    const size = Math.min(CHUNK_BYTES, blockBytes(this.#chunks.blockClass(chunk)));
+    const free = new Set(this.#freePositionsIn(chunk));
+    return Array.from({ length: CHUNK_BYTES / size }, (_, index) => {
+      const address = chunk + index * size;
+      return { address, end: address + size, isFree: free.has(index * size) };
+    });
+  }
+
+  #freePositionsIn(chunk: number): readonly number[] {
+    return this.#freeBlocks[this.#chunks.blockClass(chunk)]?.positionsIn(chunk) ?? [];
   }
 
   /** The largest class that has a free block of at least this size; null if there is none. */
@@ -170,6 +194,7 @@ export class BlockAllocator {
       }
     }
     this.#usedBytes -= end - address;
+    this.onFreed({ address, blockClass });
   }
 
   /** Adds a prepared chunk. It is used after the recycled ones. */
@@ -191,6 +216,12 @@ export class BlockAllocator {
 /** The address of the chunk that a block is in. */
 export function chunkOf(address: number): number {
   return address - (address % CHUNK_BYTES);
+}
+
+/** The addresses of all chunks that a block has a part of. */
+export function chunksOf({ address, blockClass }: Block): number[] {
+  const length = Math.ceil(blockBytes(blockClass) / CHUNK_BYTES);
+  return Array.from({ length }, (_, index) => chunkOf(address) + index * CHUNK_BYTES);
 }
 
 /** Moves the frontiers of the arenas beyond every block in the catalog. */

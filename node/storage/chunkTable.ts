@@ -146,7 +146,11 @@ export class ChunkTable {
   }
 }
 
-function copied<Table extends Uint8Array | Uint16Array>(old: Table, larger: Table): Table {
+/** Returns the larger table, with the content of the old one. */
+export function copied<Table extends Uint8Array | Uint16Array | Float64Array>(
+  old: Table,
+  larger: Table,
+): Table {
   larger.set(old);
   return larger;
 }

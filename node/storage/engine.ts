@@ -19,6 +19,7 @@ import { recordsOf } from './catalogDraft.ts';
 import { DAMAGE_EVENT } from './damage.ts';
 import { checkRoomForReplica, usageOf } from './diskRoom.ts';
 import type { OpenStorageOptions } from './engineOptions.ts';
+import { Eraser } from './erasure/eraser.ts';
 import { FreeSpace } from './freeSpace.ts';
 import { InlineQueue } from './inlineQueue.ts';
 import { FramePeeker } from './framePeeker.ts';
@@ -93,6 +94,8 @@ interface OpenedDisk {
 /** The storage engine of one disk. */
 export class Engine implements StorageEngine {
   readonly scrubFile: ScrubFile;
+  /** Whoever serves the disk calls its `begin`. Rescue tools do not. */
+  readonly eraser: Eraser;
   readonly #boot: BootedDisk;
   readonly #disk: Disk;
   readonly #lock: DiskLock;
@@ -185,6 +188,10 @@ export class Engine implements StorageEngine {
       sharedSyncMs: () => commit.sharedSyncMs,
       addTask: (task) => commit.addTask(task),
     });
+    this.eraser = new Eraser(
+      { context: this.#context, replicas: this.#replicas, disk, clock: options.idleClock ?? clock },
+      { diskId: superblock.diskId, writes: superblock.writes - 1 },
+    );
   }
 
   /** For `openStorage` only. */
@@ -213,6 +220,7 @@ export class Engine implements StorageEngine {
 
   /** Stops the timers after a failed start. */
   abandon(): void {
+    this.eraser.stop();
     this.#context.commit.stop();
     this.#context.checkpoint.stop();
   }
@@ -323,10 +331,16 @@ export class Engine implements StorageEngine {
     return replica;
   }
 
+  eraseSoon(segmentId: SegmentId): void {
+    this.eraser.note(this.#replicas.get(segmentId)?.record.blocks ?? [], true);
+  }
+
   deleteReplica(segmentId: SegmentId): void {
     const replica = this.#replicas.get(segmentId);
     if (!replica) return;
     const { commit, catalog, allocator } = this.#context;
+    // Staged bytes would have overwritten older records, which may count as erased already.
+    if (replica.log.stagedRuns.length > 0) this.eraseSoon(segmentId);
     this.#replicas.delete(segmentId);
     this.#damaged.delete(segmentId);
     this.#rebuilds.get(segmentId)?.abandon();
@@ -420,6 +434,7 @@ export class Engine implements StorageEngine {
   async close(otherWrites?: Promise<void>): Promise<void> {
     if (this.#isClosed) return;
     this.#isClosed = true;
+    this.eraser.stop();
     this.#prewriter.stop();
     this.#context.deviceReads.stop();
     const { commit, arenas, journal, checkpoint } = this.#context;
@@ -439,21 +454,24 @@ export class Engine implements StorageEngine {
     this.#space.stop();
     this.#journalFile.close();
     await this.#queue.close();
-    arenas.close();
     this.#boot.addTask = null;
     try {
       runBlocking(this.#disk, marks.operations);
       const isComplete = commit.problem === null && journal.isSettled;
       if (isComplete) this.#journalFile.remove();
+      if (isComplete && arenas.shared) this.eraser.finish();
+      if (isComplete) this.eraser.save(this.identity);
       if (commit.health.state === 'HEALTHY') checkpoint.close(isComplete);
     } catch (error) {
       commit.fail(error); // the next start removes it
     }
+    arenas.close();
     await otherWrites;
     this.#lock.release();
   }
 
   #onHealthChange(health: DiskHealth): void {
+    this.eraser.stop();
     this.#prewriter.stop();
     this.#context.checkpoint.stop();
     this.#context.journal.end();

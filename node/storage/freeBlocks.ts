@@ -16,6 +16,10 @@ export class FreeBlocks {
     this.count += 1;
   }
 
+  positionsIn(chunk: number): readonly number[] {
+    return this.#byChunk.get(chunk) ?? [];
+  }
+
   /** The chunk to take from next; undefined if there is no free block. */
   nextChunk(): number | undefined {
     if (!this.#byChunk.has(this.#newest)) [this.#newest = -1] = this.#byChunk.keys();

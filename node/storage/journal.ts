@@ -6,16 +6,17 @@
  *
  * The file is a ring of records (journalRecord.ts), at most one for each group. Invariants:
  * - J1: A record is live until the sync of its data in the blocks has succeeded.
- * - J2: A record is overwritten only once a durable record says that it is not live.
+ * - J2: A record is overwritten or zeroed only once a durable record says that it is not live.
  */
 import { assert } from '../../base/assert.ts';
 import { ByteWriter } from '../../base/binary/bytes.ts';
 import type { Clock, Timer } from '../../base/system/clock.ts';
 import { pagePadding, wholePagesBytes } from '../../base/system/disk.ts';
+import type { WriteOperation } from '../../base/system/diskQueue.ts';
 import { MIB } from '../../base/units.ts';
 import type { CommitMember } from './commitMember.ts';
-import type { CommitPlan } from './commitPlan.ts';
-import type { JournalFile, OpenJournal } from './journalFile.ts';
+import type { CommitPlan, CommitTask } from './commitPlan.ts';
+import { zeroWrites, type JournalFile, type OpenJournal } from './journalFile.ts';
 import { encodeJournalRecord, JOURNAL_ENTRY_BYTES, JOURNAL_HEADER_BYTES } from './journalRecord.ts';
 import type { JournalEntry } from './journalRecord.ts';
 
@@ -87,6 +88,9 @@ export class Journal {
   #deleted: CommitMember[] = [];
   #deletedInFlight: CommitMember[] = [];
   #hasRecordInFlight = false;
+  /** Nothing is left of the records before the first position, and the second is the goal. */
+  #erasedTo = 0;
+  #erasureGoal = 0;
   #timer: Timer | null = null;
 
   constructor(file: JournalFile, clock: Clock) {
@@ -228,6 +232,38 @@ export class Journal {
     this.#live = oldest;
     this.#liveDurable = this.#liveWritten;
     this.#hasRecordInFlight = false;
+  }
+
+  /** Asks for the erasure of all records so far, since some may belong to deleted replicas. */
+  requestErasure(): void {
+    this.#erasureGoal = this.#head.position;
+  }
+
+  get owesErasure(): boolean {
+    return this.#file.ready !== null && this.#erasedTo < this.#erasureGoal;
+  }
+
+  /** Plans zeros for dead records; null if it can erase none now. Queue them in this turn. */
+  planErasure(bytesMax: number): { readonly writes: WriteOperation[]; onDone(): void } | null {
+    const { ready } = this.#file;
+    if (!ready || !this.#settings) return null;
+    const { sizeBytes } = this.#settings;
+    const from = Math.max(this.#erasedTo, this.#head.position - sizeBytes);
+    this.#erasedTo = from;
+    const start = from % sizeBytes;
+    const deadBytes = Math.min(this.#erasureGoal, this.#liveDurable.position) - from;
+    const length = Math.min(deadBytes, bytesMax, sizeBytes - start);
+    if (length <= 0) return null;
+    const writes = zeroWrites(ready.path, start, start + length);
+    return {
+      writes: writes.map((write) => ({ ...write, mayLackSpace: true })),
+      onDone: () => (this.#erasedTo = from + length),
+    };
+  }
+
+  /** After a full disk has ended the journal, no record can free the ring, so the file goes. */
+  removeIfEnded(addTask: (task: CommitTask) => void): void {
+    if (this.#isEnded && this.isSettled) this.#file.discard(addTask);
   }
 
   /** Ticks for as long as a start would replay anything. */

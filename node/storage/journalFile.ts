@@ -8,7 +8,12 @@
 import { toHex } from '../../base/binary/bytes.ts';
 import type { Clock, Timer } from '../../base/system/clock.ts';
 import { PAGE_BYTES, type Disk } from '../../base/system/disk.ts';
-import { writeOf, type DiskOperation, type DiskQueue } from '../../base/system/diskQueue.ts';
+import {
+  writeOf,
+  type DiskOperation,
+  type DiskQueue,
+  type WriteOperation,
+} from '../../base/system/diskQueue.ts';
 import { randomBytes, type Random } from '../../base/system/random.ts';
 import { MIB } from '../../base/units.ts';
 import type { CommitTask } from './commitPlan.ts';
@@ -43,6 +48,17 @@ export interface OpenJournal {
 /** The path of the journal with a tag, which is in hex. */
 export function journalPath(tag: string): string {
   return `${STORAGE_DIRECTORY}/journal-${tag}`;
+}
+
+/** The writes that zero a part of a journal. */
+export function zeroWrites(path: string, from: number, to: number): WriteOperation[] {
+  const writes: WriteOperation[] = [];
+  for (let at = from; at < to;) {
+    const zeros = ZEROS.subarray(0, Math.min(to - at, PAGE_BYTES - (at % PAGE_BYTES)));
+    writes.push(writeOf(path, zeros, at));
+    at += zeros.length;
+  }
+  return writes;
 }
 
 /** The tags of a disk's journals, in hex: at most one, unless somebody has added files. */
@@ -82,7 +98,7 @@ export class JournalFile {
     const { path } = journal;
     const end = Math.min(sizeBytes, from + SLICE_BYTES);
     const operations: DiskOperation[] = from === 0 ? [{ kind: 'create', path }] : [];
-    for (let at = from; at < end; at += PAGE_BYTES) operations.push(writeOf(path, ZEROS, at));
+    operations.push(...zeroWrites(path, from, end));
     if (end === sizeBytes) operations.push({ kind: 'syncDirectory', path: STORAGE_DIRECTORY });
     queue.commit(operations, [path], ({ error }) => {
       if (this.#isClosed) return;
@@ -139,7 +155,15 @@ export class JournalFile {
     }
   }
 
-  /** Removes that file with the next group, and then allows a new one. */
+  /** Removes this process's file with the next group. Its data must be durable in the blocks. */
+  discard(addTask: (task: CommitTask) => void): void {
+    if (!this.ready) return;
+    this.#keptPaths = [this.ready.path];
+    this.ready = null;
+    this.removeKept(addTask);
+  }
+
+  /** Removes a kept file with the next group, and then allows a new one. */
   removeKept(addTask: (task: CommitTask) => void): void {
     this.#options.setHasJournal(false);
     addTask({

@@ -266,6 +266,11 @@ export interface StorageEngine {
   createReplica(options: CreateReplicaOptions): Replica;
   /** Frees the blocks of a replica. Only for a tombstone in the metadata (S3). */
   deleteReplica(segmentId: SegmentId): void;
+  /**
+   * Called just before `deleteReplica` if a user has deleted the records. They then leave the files
+   * within minutes, instead of a day.
+   */
+  eraseSoon(segmentId: SegmentId): void;
   /** Segments whose copy here is damaged, as far as it is known; by id. */
   damaged(): readonly SegmentId[];
   /**

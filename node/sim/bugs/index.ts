@@ -11,6 +11,7 @@ import { BEGINNING_BUGS } from './beginning.ts';
 import { CLOSING_BUGS } from './closing.ts';
 import { COMPACTION_BUGS } from './compaction.ts';
 import { DAMAGE_BUGS } from './damage.ts';
+import { ERASURE_BUGS } from './erasure.ts';
 import { FORCED_RECOVERY_BUGS } from './forcedRecovery.ts';
 import { GROUP_BUGS } from './groups.ts';
 import { METADATA_BUGS } from './metadata.ts';
@@ -40,6 +41,7 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   ...ADMISSION_BUGS,
   ...BEGINNING_BUGS,
   ...RETENTION_BUGS,
+  ...ERASURE_BUGS,
   ...PLACEMENT_BUGS,
   ...SIGNAL_BUGS,
   ...MOVING_BUGS,

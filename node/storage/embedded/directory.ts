@@ -131,10 +131,14 @@ export class Directory {
     this.#changed.clear();
   }
 
-  deleteSegments(segments: readonly StoredReplica[]): void {
+  /** @param isExplicit - The program has asked for it, so the records are erased soon. */
+  deleteSegments(segments: readonly StoredReplica[], isExplicit = true): void {
     this.onDeletion();
     this.writeNotes();
-    for (const segment of segments) this.#engine.deleteReplica(segment.segmentId);
+    for (const { segmentId: id } of segments) {
+      if (isExplicit) this.#engine.eraseSoon(id);
+      this.#engine.deleteReplica(id);
+    }
   }
 
   deleteNote(note: Note<unknown>): void {

@@ -128,6 +128,7 @@ export class StoreFiles implements CommitObserver {
     disk.reserveDescriptors();
     this.#queue.observer = this;
     this.#queue.waitsForDescriptors = true;
+    if (options.readOnly !== true) engine.eraser.begin();
   }
 
   #openEngine(options: OpenEmbeddedOptions, recovery: TopicRecovery): Engine {

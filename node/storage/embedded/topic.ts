@@ -319,7 +319,7 @@ export class EmbeddedTopic {
   deleteBefore(end: Offset | number): Promise<void> {
     this.#host.change(this.#log);
     checkDurable(this.#log, 'deleteBefore()', end);
-    this.#log.deleteBefore(end);
+    this.#log.deleteBefore(end, { isExplicit: true });
     return this.#host.changed();
   }
 

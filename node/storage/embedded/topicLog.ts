@@ -8,7 +8,7 @@ import { assert, assertDefined } from '../../../base/assert.ts';
 import { WalrusError } from '../../../base/errors.ts';
 import type { Clock, Timer } from '../../../base/system/clock.ts';
 import { KIB, MIB, type Offset } from '../../../base/units.ts';
-import { blockBytes, CHUNK_BYTES, FRESH_CHUNKS } from '../geometry.ts';
+import { blockBytes } from '../geometry.ts';
 import type { StoredReplica } from '../replica.ts';
 import type { CursorNote, Directory, TopicEntry } from './directory.ts';
 import { ageCheckMs, startBySize, type EmbeddedRetention } from './retention.ts';
@@ -149,14 +149,11 @@ export class TopicLog {
       this.#host.directory.update(note, { sealedOffset });
   }
 
-  /** Frees a drained topic's last segment, however small, if it keeps a file from shrinking. */
-  vacate(fromAddress = FRESH_CHUNKS * CHUNK_BYTES): void {
+  /** Frees a drained topic's last segment, however small, so that it can be erased or cut off. */
+  vacate(): void {
     const { last, startOffset } = this;
-    if (
-      startOffset === last.tail &&
-      last.record.blocks.some(({ address }) => address >= fromAddress)
-    )
-      this.deleteBefore(startOffset, 0);
+    if (startOffset === last.tail && last.record.blocks.length > 0)
+      this.deleteBefore(startOffset, { isExplicit: true, replacedBytesMin: 0 });
   }
 
   /**
@@ -169,7 +166,10 @@ export class TopicLog {
     if (last.record.blocks.some(({ address }) => address >= endAddress)) this.#ending = last;
   }
 
-  deleteBefore(wanted: number, replacedBytesMin = REPLACED_BYTES_MIN): void {
+  deleteBefore(
+    wanted: number,
+    { isExplicit = false, replacedBytesMin = REPLACED_BYTES_MIN } = {},
+  ): void {
     const { directory } = this.#host;
     const { note, segments } = this.entry;
     assert(wanted <= this.durableOffset, 'Only durable records are deleted');
@@ -181,7 +181,7 @@ export class TopicLog {
     const isSpent = startOffset === last.tail && last.sizeBytes >= replacedBytesMin;
     if (isSpent && !this.hasOpenBatch) this.#roll();
     const count = segments.findLastIndex(({ baseOffset }) => baseOffset <= startOffset);
-    if (count > 0) directory.deleteSegments(segments.splice(0, count));
+    if (count > 0) directory.deleteSegments(segments.splice(0, count), isExplicit);
   }
 
   setRetention(retention: EmbeddedRetention): void {

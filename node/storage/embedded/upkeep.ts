@@ -26,7 +26,7 @@ interface Log {
   readonly last: { readonly segmentId: number };
   readonly durableOffset: number;
   seal(sealedOffset: number): void;
-  vacate(fromAddress?: number): void;
+  vacate(): void;
   moveBelow(endAddress: number): void;
 }
 
@@ -106,13 +106,14 @@ export class Upkeep {
     const { allocator, prewriter } = engine.parts;
     const countMax = this.#isClosed ? Infinity : CUT_CHUNKS_MAX;
     const wantedCount = Math.max(keptCount, prewriter.wantedCount);
-    if (!prewriter.restart() || allocator.shrink(wantedCount, countMax) === countMax)
+    const isWriting = engine.eraser.isWriting || !prewriter.restart();
+    if (isWriting || allocator.shrink(wantedCount, countMax) === countMax)
       this.#schedule('cut', CUT_PAUSE_MS, () => this.#cut(keptCount));
   }
 
   /** The small blocks of drained topics may be all that keeps a large record out. */
   onNoSpace(): void {
-    for (const log of this.#logs()) log.vacate(0);
+    for (const log of this.#logs()) log.vacate();
   }
 
   /** A turn has been written. */
@@ -151,6 +152,7 @@ export class Upkeep {
   close(done: () => void): void {
     this.#isClosed = true;
     for (const timer of this.#timers.values()) timer.cancel();
+    this.#files.engine.eraser.stop();
     this.#files.verifyOwner();
     this.#checkpoint(() => {
       this.#shrink(0); // with the engine's last group
