@@ -58,6 +58,7 @@ export async function snapshotOf({
       pendingBytes: storage.pendingBytes,
     },
     scrubAgeMs: parts.scrub.oldestCheckAgeMs,
+    erasurePendingBytes: storage.eraser.pendingBytes,
     backgroundWindowBytes: parts.background.windowBytes,
     tiering: parts.tiering.metrics,
     compaction: parts.cleaner.backlog,

@@ -113,6 +113,11 @@ const GAUGES: readonly GaugeSpec[] = [
     read: ({ scrubAgeMs = null }) => scrubAgeMs && scrubAgeMs / 1000,
   },
   {
+    name: 'walrus_erasure_pending_bytes',
+    help: 'Disk space that has yet to be checked and zeroed, after an explicit deletion or because its time has come',
+    read: ({ erasurePendingBytes = null }) => erasurePendingBytes,
+  },
+  {
     name: 'walrus_background_window_bytes',
     help: 'Bytes of background work that this node allows in flight',
     label: 'direction',

@@ -169,6 +169,8 @@ export interface MetricsSnapshot {
   };
   /** Since the oldest check of a sealed replica; null without a scrub. */
   readonly scrubAgeMs?: number | null;
+  /** See `Eraser.pendingBytes`. */
+  readonly erasurePendingBytes?: number;
   readonly backgroundWindowBytes?: Readonly<Record<'fetched' | 'served', number>>;
   readonly compaction: CompactionBacklog;
   readonly connections: Readonly<Record<Protocol, number>>;

@@ -142,9 +142,9 @@ export const FOCUSED_BY_KIND: Readonly<Partial<Record<ScenarioKind, Partial<RunP
     endsWithPowerFailure: true,
   },
   erasedReplicas: {
-    storage: { ...SIM_STORAGE.journaled, erasure: { tickMs: 10, urgentMs: 20, routineMs: 48 } },
+    storage: { ...SIM_STORAGE.journaled, erasure: { tickMs: 200, urgentMs: 400, routineMs: 480 } },
     retentionMs: 2000,
-    recordsPerProducer: 200,
+    recordsPerProducer: 60,
     config: { ...LONG_SEGMENTS, maxSegmentEntries: 10 },
     endsWithPowerFailure: true,
   },

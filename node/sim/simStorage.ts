@@ -19,7 +19,7 @@ export const SIM_REPLAY_BYTES_MAX = 2 * KIB;
 
 const JOURNAL = { ...journalWithin(0), sizeBytes: 16 * KIB, holdMs: 1000 };
 
-const ERASURE: ErasureTiming = { tickMs: 200, urgentMs: 400, routineMs: 1200 };
+const ERASURE: ErasureTiming = { tickMs: 1000, urgentMs: 2000, routineMs: 4800 };
 
 /** A replica that nobody reads is written directly from its second block on. */
 const EAGER_STREAMS: StreamRules = {

@@ -6,7 +6,6 @@
 import { assert } from '../../base/assert.ts';
 import type { Disk, DiskLock } from '../../base/system/disk.ts';
 import type { DiskQueue } from '../../base/system/diskQueue.ts';
-import { runBlocking } from '../../base/system/operationRunner.ts';
 import { WalrusError } from '../../base/errors.ts';
 import { SILENT, type Logger } from '../../base/system/log.ts';
 import { segmentId, type SegmentId } from '../../base/units.ts';
@@ -22,6 +21,7 @@ import type { OpenStorageOptions } from './engineOptions.ts';
 import { Eraser } from './erasure/eraser.ts';
 import { FreeSpace } from './freeSpace.ts';
 import { InlineQueue } from './inlineQueue.ts';
+import { newFrameHeader } from './frame.ts';
 import { FramePeeker } from './framePeeker.ts';
 import { LOCK_PATH } from './geometry.ts';
 import { GroupCommit } from './groupCommit.ts';
@@ -38,6 +38,7 @@ import { SnapshotFiles } from './snapshotFiles.ts';
 import { NO_RESERVE, checkReserve, withReserve } from './spaceReserve.ts';
 import type { StorageContext } from './storageContext.ts';
 import { startStorage } from './storageStart.ts';
+import { finishFiles, flushPending } from './storageStop.ts';
 import { StreamWriter } from './streamWriter.ts';
 import type { Superblock } from './superblock.ts';
 import type {
@@ -146,7 +147,6 @@ export class Engine implements StorageEngine {
     const commit = new GroupCommit({ queue, catalog, journal, clock, sync, replicaRecords });
     commit.onHealthChange = (health) => this.#onHealthChange(health);
     this.scrubFile = new ScrubFile(disk, commit, checkpoint);
-    const epoch = { boot: 0, count: 0 };
     const deviceReads = new DeviceReads(disk, arenas, clock, commit.syncTimes);
     this.#context = {
       arenas,
@@ -165,7 +165,7 @@ export class Engine implements StorageEngine {
       runs: new RunPool(),
       tails: new TailCache(),
       writer: new StreamWriter(arenas, allocator, sync === 'always' && directWrites),
-      frameHeader: { epoch, position: 0, syncedPlace: 0, digestHigh: 0, digestLow: 0 },
+      frameHeader: newFrameHeader(),
       nextBlockEpoch: () => {
         this.#blockCount += 1;
         // Not the boot epoch, because two processes may try the same boot.
@@ -188,10 +188,7 @@ export class Engine implements StorageEngine {
       sharedSyncMs: () => commit.sharedSyncMs,
       addTask: (task) => commit.addTask(task),
     });
-    this.eraser = new Eraser(
-      { context: this.#context, replicas: this.#replicas, disk, clock: options.idleClock ?? clock },
-      { diskId: superblock.diskId, writes: superblock.writes - 1 },
-    );
+    this.eraser = new Eraser(options, this.#context, this.#replicas, superblock);
   }
 
   /** For `openStorage` only. */
@@ -437,35 +434,18 @@ export class Engine implements StorageEngine {
     this.eraser.stop();
     this.#prewriter.stop();
     this.#context.deviceReads.stop();
-    const { commit, arenas, journal, checkpoint } = this.#context;
-    journal.end();
-    checkpoint.stop();
-    if (commit.isFull) {
-      this.#logger.log('error', 'Not everything was flushed', { problem: 'the disk is full' });
-    } else if (commit.health.state === 'HEALTHY') {
-      const error = await new Promise<WalrusError | null>((done) => {
-        commit.onFull = done; // there may never be enough space
-        commit.whenDurable(done);
-      });
-      if (error)
-        this.#logger.log('error', 'Not everything was flushed', { problem: error.message });
-    }
-    const marks = commit.stop();
+    const context = this.#context;
+    const journalFile = this.#journalFile;
+    context.journal.end();
+    context.checkpoint.stop();
+    const flushed = flushPending(context, this.#logger);
+    if (flushed) await flushed;
+    const marks = context.commit.stop();
     this.#space.stop();
-    this.#journalFile.close();
+    journalFile.close();
     await this.#queue.close();
-    this.#boot.addTask = null;
-    try {
-      runBlocking(this.#disk, marks.operations);
-      const isComplete = commit.problem === null && journal.isSettled;
-      if (isComplete) this.#journalFile.remove();
-      if (isComplete && arenas.shared) this.eraser.finish();
-      if (isComplete) this.eraser.save(this.identity);
-      if (commit.health.state === 'HEALTHY') checkpoint.close(isComplete);
-    } catch (error) {
-      commit.fail(error); // the next start removes it
-    }
-    arenas.close();
+    const { eraser } = this;
+    finishFiles({ disk: this.#disk, context, boot: this.#boot, journalFile, eraser }, marks);
     await otherWrites;
     this.#lock.release();
   }

@@ -74,6 +74,11 @@ export interface FrameHeader {
   readonly digestLow: number;
 }
 
+/** Creates an object to encode frames from. */
+export function newFrameHeader(): FrameHeader {
+  return { epoch: { boot: 0, count: 0 }, position: 0, syncedPlace: 0, digestHigh: 0, digestLow: 0 };
+}
+
 /** Writes a frame at `at`: header, batch and padding. */
 export function encodeFrame(
   bytes: Uint8Array,

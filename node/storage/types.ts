@@ -240,6 +240,8 @@ export interface StorageEngine {
     noteIntact(id: SegmentId): void;
     save(bytes: Uint8Array): void;
   };
+  /** See erasure/eraser.ts. */
+  readonly eraser: { readonly pendingBytes: number };
   /** Lets a reader of old data wait for the disk without blocking the node. */
   readonly deviceReads: Pick<DeviceReads, 'attempt' | 'run'>;
   /**

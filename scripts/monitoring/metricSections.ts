@@ -28,7 +28,7 @@ export const METRIC_SECTIONS: readonly MetricSection[] = [
     names: /^walrus_(groups?|queue)_/,
     introduction: 'See [consumer lag](groups.md#consumer-lag) and [queues](queues.md).',
   },
-  { title: 'Disks', names: /^walrus_(disk|sync|direct)_/ },
+  { title: 'Disks', names: /^walrus_(disk|sync|direct|erasure)_/ },
   {
     title: 'Segments, retention and compaction',
     names: /^walrus_(led|replicas|segment|moved|background|scrub|retention|compaction)/,

@@ -12,6 +12,7 @@ import { failureOf } from '../../../base/system/operationRunner.ts';
 import { KIB } from '../../../base/units.ts';
 import { ZEROS } from '../arenaSet.ts';
 import { chunksOf, type Block } from '../blockAllocator.ts';
+import type { OpenStorageOptions } from '../engineOptions.ts';
 import { CHUNK_BYTES } from '../geometry.ts';
 import type { StoredReplica } from '../replica.ts';
 import type { StorageContext } from '../storageContext.ts';
@@ -45,7 +46,7 @@ const PASS_CHUNKS_MAX = 1024;
 /** Of the pause after a step, however long that took. */
 const REST_MS_MAX = 1000;
 
-export interface EraserOptions {
+interface EraserOptions {
   readonly context: StorageContext;
   readonly replicas: ReadonlyMap<number, StoredReplica>;
   readonly disk: Disk;
@@ -69,10 +70,16 @@ export class Eraser {
   /** Whether blocks were freed since the disk was last idle. */
   #hasFreed = true;
 
-  /** @param last - The superblocks as the start has found them. */
-  constructor(options: EraserOptions, last: LastSuperblock) {
-    const { context, replicas, disk, clock } = options;
-    this.#options = options;
+  /** @param superblock - As this start has written it. */
+  constructor(
+    options: OpenStorageOptions,
+    context: StorageContext,
+    replicas: EraserOptions['replicas'],
+    superblock: LastSuperblock,
+  ) {
+    const { disk, idleClock: clock = options.clock } = options;
+    const last = { diskId: superblock.diskId, writes: superblock.writes - 1 };
+    this.#options = { context, replicas, disk, clock };
     this.#chunkContext = {
       ...context,
       recordOf: (replica) => (replicas.get(replica.segmentId) === replica ? replica.record : null),

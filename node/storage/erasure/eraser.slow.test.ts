@@ -1,7 +1,7 @@
 /** Deleted records leave the files, and nothing else does. */
 import { expect, test } from '@jest/globals';
 import { KIB, MIB, offset, segmentId } from '../../../base/units.ts';
-import { arenaPath } from '../geometry.ts';
+import { arenaPath, CHUNK_BYTES } from '../geometry.ts';
 import { makeBatch } from '../testing/batches.ts';
 import { EmbeddedWorld } from '../testing/embeddedWorld.ts';
 import { filesWith } from '../testing/filesWith.ts';
@@ -140,6 +140,27 @@ test('leaves a replica whole until its deletion is durable', async () => {
   expect(filesWith(world.disk, 'deleted.')).toEqual(ARENA);
 });
 
+test('leaves what is appended while it reads a chunk', async () => {
+  const world = new World();
+  world.write(1, 'kept....', 1, KIB);
+  world.write(2, 'deleted.', 1);
+  world.delete(2);
+  const { arenas } = world.engine.parts;
+  const readAside = arenas.readAside.bind(arenas);
+  arenas.readAside = async (into, address) => {
+    const error = await readAside(into, address);
+    arenas.readAside = readAside;
+    world.append(1, 'kept....', 1, KIB);
+    world.write(3, 'new.....', 1, KIB);
+    return error;
+  };
+  world.engine.eraser.begin();
+  await world.clock.advanceSettled(2 * MINUTE_MS);
+  expect(filesWith(world.disk, 'deleted.')).toEqual([]);
+  world.crash();
+  expect([world.verify(1), world.verify(3)]).toEqual([2, 1]);
+});
+
 test('leaves a damaged replica whole, and the blocks of its unfinished repair', async () => {
   const world = new World();
   world.write(1, 'first...', 1, KIB);
@@ -202,7 +223,7 @@ test.each([1, 2, 3])('loses nothing to appends and crashes during erasures (%i)'
   expect(writtenBytes).toBeGreaterThan(100 * KIB);
 });
 
-test('steady retention pays under one percent', async () => {
+test('steady retention reuses its blocks, and zeroes almost none', async () => {
   const world = new World();
   const segmentMs = 8 * HOUR_MS;
   const batchCount = 500;
@@ -216,7 +237,8 @@ test('steady retention pays under one percent', async () => {
     }
   }
   const { eraser, acceptedBytes } = world.engine;
-  expect(eraser.writtenBytes / acceptedBytes).toBeLessThan(0.01);
+  expect(acceptedBytes).toBeGreaterThan(100 * MIB);
+  expect(eraser.writtenBytes).toBeLessThan(2 * CHUNK_BYTES);
 });
 
 test.each(['stays open', 'is closed', 'is killed'])(
