@@ -6,6 +6,7 @@ import { assertDefined } from '../../base/assert.ts';
 import type { WalrusError } from '../../base/errors.ts';
 import type { ProducedBatch } from '../../protocol/client/produce.ts';
 import type { OutgoingBatch, Waiter } from './partitionSender.ts';
+import type { SentRecords } from './sentRecords.ts';
 
 /** The results of a producer so far. */
 export interface ProducerCounts {
@@ -27,11 +28,11 @@ export class Deliveries {
   /** The flushes that wait, each with its last batch and the first failure up to that one. */
   readonly #flushes = new Set<{ last: number; failure: WalrusError | null }>();
 
-  readonly #onReported: (error: WalrusError) => void;
+  readonly #sent: SentRecords | undefined;
 
-  /** @param onReported - Called when `throwFailure` throws. */
-  constructor(onReported: (error: WalrusError) => void) {
-    this.#onReported = onReported;
+  /** @param sent - Hears when a buffered record fails, and when `throwFailure` throws. */
+  constructor(sent: SentRecords | undefined) {
+    this.#sent = sent;
   }
 
   /** The failure that `throwFailure` would throw. */
@@ -99,6 +100,7 @@ export class Deliveries {
     this.#lastFailure = error;
     if (waiters.length < recordsCount) {
       this.#failure ??= error;
+      this.#sent?.fail(error);
       for (const flush of this.#flushes) if (batch.number <= flush.last) flush.failure ??= error;
     }
     for (const waiter of waiters) waiter.reject(error);
@@ -110,6 +112,7 @@ export class Deliveries {
     this.#lastFailure = error;
     if (isReported) return;
     this.#failure ??= error;
+    this.#sent?.fail(error);
     for (const flush of this.#flushes) if (flush.last === Infinity) flush.failure ??= error;
   }
 
@@ -151,7 +154,7 @@ export class Deliveries {
     const failure = this.#failure;
     if (failure === null) return;
     this.#failure = null;
-    this.#onReported(failure);
+    this.#sent?.report(failure);
     throw failure;
   }
 }

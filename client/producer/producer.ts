@@ -44,7 +44,7 @@ export class Producer<Value = Data, Key = Data> {
     this.#context = context;
     this.#options = options;
     const sent = context.transaction === undefined ? context.sent : undefined;
-    this.#deliveries = new Deliveries((error) => sent?.report(error));
+    this.#deliveries = new Deliveries(sent);
     this.#accumulator = new RecordAccumulator(context, options, this.#deliveries);
     const timeoutMs = deliveryTimeoutMsOf(options);
     this.#serializing = new SerializationQueue(context.world.clock, options.topic, timeoutMs);

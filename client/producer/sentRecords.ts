@@ -1,4 +1,4 @@
-/** What offset commits need to know about a client's producers, except those of transactions. */
+/** What commits and queues need to know about a client's producers, except transactional ones. */
 import type { WalrusError } from '../../base/errors.ts';
 
 interface RecordSender {
@@ -15,6 +15,8 @@ export class SentRecords {
    * `deliver` does not count, because its caller knows which record has failed.
    */
   lastReport: { readonly error: WalrusError } | null = null;
+  /** The same, from the moment of the failure, whether the program was told or not. */
+  lastFailure: { readonly error: WalrusError } | null = null;
 
   /** @returns the function that removes it. */
   add(sender: RecordSender): () => void {
@@ -22,8 +24,17 @@ export class SentRecords {
     return () => this.#senders.delete(sender);
   }
 
+  fail(error: WalrusError): void {
+    this.lastFailure = { error };
+  }
+
   report(error: WalrusError): void {
     this.lastReport = { error };
+  }
+
+  /** Whether an exception is the failure of a buffered record, which any call may have sent. */
+  isLastReport(error: unknown): boolean {
+    return this.lastReport !== null && this.lastReport.error === error;
   }
 
   get unreported(): WalrusError | null {

@@ -5,6 +5,7 @@ import { ALONE_SUFFIX, type ReceiveResponse } from '../../protocol/client/queues
 import { baseOffsetOf, nextOffsetOf, splitBatches } from '../../protocol/recordBatch.ts';
 import { ConsumedBatch, type ConsumedRecord } from '../consumer/consumedBatch.ts';
 import { traceReceived } from '../consumer/traceReceived.ts';
+import type { SentRecords } from '../producer/sentRecords.ts';
 import { type Deserializers, awaited, deserialized, isPending } from '../serializers.ts';
 import type { ClientWorld } from '../world.ts';
 import { reasonOf } from './reason.ts';
@@ -37,6 +38,10 @@ export class Claim {
   /** Whether the handler has taken the job's signal, so that it may stop early. */
   isSignalTaken = false;
   rejection: string | null = null;
+  /** The client's last failed send when the handler started. */
+  earlierFailure: SentRecords['lastFailure'] = null;
+  /** How often a failed send has made this delivery run again. */
+  rerunCount = 0;
   /** Made on demand, because it costs more than the rest of a job. */
   #controller: AbortController | null = null;
 

@@ -6,11 +6,14 @@ import { type Timer, sleep } from '../../base/system/clock.ts';
 import { WalrusError, isWalrusError } from '../../base/errors.ts';
 import { within } from '../../base/scheduling/within.ts';
 import { APIS } from '../../protocol/client/apis.ts';
+import type { ShareAck } from '../../protocol/client/queues.ts';
 import { onAbort } from '../abort.ts';
 import { type CloseOptions, timeoutMsOf } from '../closing.ts';
 import { closed } from '../net/pool.ts';
 import type { SenderContext } from '../producer/partitionSender.ts';
+import { SentRecords } from '../producer/sentRecords.ts';
 import { type ClientWorld, backOffMs } from '../world.ts';
+import { AcceptBarrier } from './acceptBarrier.ts';
 import { Acknowledger } from './acknowledger.ts';
 import { failureLog } from './failureLog.ts';
 import { type Claim, type Job, claimsOf, jobOf } from './job.ts';
@@ -29,6 +32,11 @@ const PREFETCHED_MS_MAX = 500;
 const ALONE_MS_MAX = 300_000;
 /** A lock is renewed after this part of its duration. */
 const RENEWAL_RATIO = 1 / 3;
+/**
+ * How often a job runs again, alone, before a failed send costs it an attempt. The first time, its
+ * `send` may only throw the earlier failure.
+ */
+const RERUN_COUNT_MAX = 2;
 
 /** Returning accepts the job, and throwing releases it for another attempt. */
 export type JobHandler<Value = Buffer, Key = Buffer> = (job: Job<Value, Key>) => unknown;
@@ -38,7 +46,11 @@ export class Queue<Value = Buffer, Key = Buffer> {
   readonly #options: QueueOptions<Value, Key>;
   readonly #link: QueueLink;
   readonly #acks: Acknowledger;
+  readonly #sent: SentRecords;
+  readonly #barrier: AcceptBarrier;
   readonly #running = new Set<Claim>();
+  /** Jobs that wait to run again, because a send has failed that may be another job's. */
+  readonly #reruns: Claim[] = [];
   readonly #prefetched: Claim[] = [];
   readonly #ended = Promise.withResolvers<undefined>();
   readonly #cleanups: (() => void)[];
@@ -64,6 +76,8 @@ export class Queue<Value = Buffer, Key = Buffer> {
       onLost: (claim) => this.#lose(claim),
       onFailure: (error) => this.#onFailure(error),
     });
+    this.#sent = context.sent ?? new SentRecords();
+    this.#barrier = new AcceptBarrier(this.#sent, (claim, error) => this.#settled(claim, error));
     this.#ended.promise.catch(() => undefined); // `run` and `close` report it
     this.#cleanups = [onEnd];
     this.#cleanups.push(onAbort(options.signal, (reason) => this.#end(reason)));
@@ -86,7 +100,8 @@ export class Queue<Value = Buffer, Key = Buffer> {
   }
 
   /**
-   * Takes no more jobs, and waits for the running ones. So a handler must not await it.
+   * Takes no more jobs, and waits for the running ones and the records that they have sent. So a
+   * handler must not await it.
    * @throws {WalrusError} if their outcomes could not be stored; TIMED_OUT after `timeoutMs`, which
    *   aborts the worker.
    */
@@ -117,15 +132,25 @@ export class Queue<Value = Buffer, Key = Buffer> {
   async #work(handler: JobHandler<Value, Key>): Promise<void> {
     await this.#receive(handler).catch((error: unknown) => this.#fail(error));
     this.#giveBack(Infinity);
-    while (this.#running.size > 0) await this.#changed();
+    while (this.#busyCount > 0) await this.#changed();
+    for (const claim of this.#reruns.splice(0)) this.#finish(claim, 'return');
     await this.#acks.flush();
     this.#end(this.#failure);
+  }
+
+  get #busyCount(): number {
+    return this.#running.size + this.#barrier.claims.size;
   }
 
   async #receive(handler: JobHandler<Value, Key>): Promise<void> {
     const { group, topic, concurrency = 1 } = this.#options;
     const { clock } = this.#world;
     for (let failures = 0; this.#state === 'Running';) {
+      const rerun = this.#reruns.shift();
+      if (rerun !== undefined) {
+        await this.#runAlone(rerun, handler);
+        continue;
+      }
       const aheadCount = Math.min(Math.max(...this.#endedCounts), PREFETCH_COUNT_MAX);
       const maxRecords = concurrency - this.#running.size + aheadCount - this.#prefetched.length;
       if (maxRecords <= aheadCount / 2) {
@@ -160,15 +185,16 @@ export class Queue<Value = Buffer, Key = Buffer> {
       void this.#runJobs(handler);
   }
 
-  /** If this job kills the worker, no other is running or unacknowledged. */
+  /** If this job kills the worker or sends a bad record, no other is running or unacknowledged. */
   async #runAlone(claim: Claim, handler: JobHandler<Value, Key>): Promise<void> {
+    await this.#waitUntil(() => !this.#running.has(claim)); // its last run may still hold a slot
     this.#running.add(claim); // which renews its lock
-    await this.#waitUntil(() => this.#running.size === 1);
+    await this.#waitUntil(() => this.#busyCount === 1);
     await this.#acks.flush();
     this.#running.delete(claim);
     if (claim.isLost) return;
     this.#start([claim], handler);
-    await this.#waitUntil(() => !this.#running.has(claim));
+    await this.#waitUntil(() => !this.#running.has(claim) && !this.#barrier.claims.has(claim));
   }
 
   async #waitUntil(isMet: () => boolean): Promise<void> {
@@ -190,17 +216,21 @@ export class Queue<Value = Buffer, Key = Buffer> {
       this.#running.add(claim);
       const startMs = this.#world.clock.monotonicMs();
       let failure: string | null = null;
+      let isSendFailure = false;
+      claim.earlierFailure = this.#sent.lastFailure;
       try {
         await this.#runJob(claim, handler);
         // The node may still hold the lock, and would accept a job that was given up.
         if (claim.isLost && claim.isSignalTaken) failure = reasonOf(claim.controller.signal.reason);
       } catch (error) {
         failure = reasonOf(error);
+        isSendFailure = this.#sent.isLastReport(error);
         this.#report(error, claim);
       }
-      claim.hasEnded = true;
-      if (claim.rejection !== null) this.#acks.add(claim, 'reject', claim.rejection);
-      else this.#acks.add(claim, failure === null ? 'accept' : 'release', failure ?? '');
+      if (claim.rejection !== null) this.#finish(claim, 'reject', claim.rejection);
+      else if (failure === null) this.#barrier.add(claim);
+      else if (isSendFailure) this.#rerun(claim, failure);
+      else this.#finish(claim, 'release', failure);
       if (this.#world.clock.monotonicMs() - startMs < TICK_MS) this.#endedCounts[0] += 1;
       // A handler that only computes would keep outcomes and timers waiting for the whole prefetch.
       else await sleep(this.#world.clock, 0);
@@ -208,6 +238,26 @@ export class Queue<Value = Buffer, Key = Buffer> {
       this.#wake?.();
       this.#wake = null;
     }
+  }
+
+  #settled(claim: Claim, error: WalrusError | null): void {
+    if (error === null) this.#finish(claim, 'accept');
+    else {
+      this.#report(error, claim);
+      this.#rerun(claim, reasonOf(error));
+    }
+    this.#wake?.();
+  }
+
+  #rerun(claim: Claim, reason: string): void {
+    claim.rerunCount += 1;
+    if (claim.rerunCount > RERUN_COUNT_MAX) this.#finish(claim, 'release', reason);
+    else this.#reruns.push(claim);
+  }
+
+  #finish(claim: Claim, outcome: ShareAck['outcome'], reason = ''): void {
+    claim.hasEnded = true;
+    this.#acks.add(claim, outcome, reason);
   }
 
   #runJob(claim: Claim, handler: JobHandler<Value, Key>): unknown {
@@ -226,7 +276,7 @@ export class Queue<Value = Buffer, Key = Buffer> {
     this.#timer = this.#world.clock.setTimer(TICK_MS, () => this.#tick());
     this.#endedCounts = [0, this.#endedCounts[0]];
     this.#giveBack(nowMs - PREFETCHED_MS_MAX);
-    for (const claim of this.#running) {
+    for (const claim of new Set([...this.#running, ...this.#barrier.claims, ...this.#reruns])) {
       if (claim.isLost || claim.hasEnded) continue;
       if (nowMs - claim.lockedMs >= lockDurationMs) this.#lose(claim);
       else if (nowMs - claim.renewedMs >= RENEWAL_RATIO * lockDurationMs) {
