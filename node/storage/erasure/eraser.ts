@@ -101,7 +101,8 @@ export class Eraser {
 
   /** How much of the arenas is urgent or due, and has yet to be checked. */
   get pendingBytes(): number {
-    return (this.#pending().length + Number(this.#pass !== null)) * CHUNK_BYTES;
+    const isUnfinished = this.#pass !== null || this.#options.context.journal.owesErasure;
+    return (this.#pending().length + Number(isUnfinished)) * CHUNK_BYTES;
   }
 
   #pending(): DueChunk[] {
