@@ -61,10 +61,10 @@ const source = object({
   ),
   schemaRegistryUrl: Type.Optional(
     described(
-      "The source's schema registry, from which the topics' schemas are copied. Its credentials go into client.properties. With access control, the workers get AlterConfigs on the cluster, which an import needs.",
+      "The source's schema registry, from which the topics' schemas are copied, or none. Default: a Walrus source's own. Its credentials go into client.properties. With access control, the workers get AlterConfigs on the cluster, which an import needs.",
       formed({
-        pattern: String.raw`^https?://[^\s@?#]+$`,
-        words: 'an http or https URL without credentials',
+        pattern: String.raw`^(none|https?://[^\s@?#]+)$`,
+        words: 'an http or https URL without credentials, or none',
         maxLength: 2048,
       }),
     ),

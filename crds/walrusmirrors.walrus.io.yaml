@@ -126,11 +126,11 @@ spec:
                       type: string
                       maxLength: 2048
                       x-kubernetes-validations:
-                        - rule: self.matches(r'^https?://[^\s@?#]+$')
-                          message: must be an http or https URL without credentials
-                      description: The source's schema registry, from which the topics' schemas are copied. Its credentials go into
-                        client.properties. With access control, the workers get AlterConfigs on the cluster, which an
-                        import needs.
+                        - rule: self.matches(r'^(none|https?://[^\s@?#]+)$')
+                          message: must be an http or https URL without credentials, or none
+                      description: "The source's schema registry, from which the topics' schemas are copied, or none. Default: a Walrus
+                        source's own. Its credentials go into client.properties. With access control, the workers get
+                        AlterConfigs on the cluster, which an import needs."
                 topics:
                   type: array
                   maxItems: 30

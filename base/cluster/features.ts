@@ -137,6 +137,8 @@ export const FEATURES = {
   endedSessions: 10,
   /** An ACL that allows `*` does not cover anonymous clients. */
   explicitAnonymousAcls: 10,
+  /** New schema ids continue at a random place, which an imported id does not move. */
+  schemaIdRanges: 10,
 } as const;
 
 export type Feature = keyof typeof FEATURES;

@@ -10,7 +10,5 @@ export const REFERENCE_COUNT_MAX = 500;
 export const REFERENCED_BYTES_MAX = 8 * MIB;
 /** Records carry an id as a signed 32-bit integer. */
 export const SCHEMA_ID_MAX = 2 ** 31 - 1;
-/** How many ids are skipped where another registry, or a lost past, may have assigned some. */
-export const SKIPPED_SCHEMA_IDS = 1_000_000;
 /** How many incompatibilities a format reports. */
 export const INCOMPATIBILITY_COUNT_MAX = 10;

@@ -1,8 +1,12 @@
 /** The names of subjects, and which of them belong to a topic. */
 
 export const SUBJECT_LENGTH_MAX = 512;
+/** No topic has this name. */
+export const ANY_TOPIC = '*';
 
 const TOPIC_SUBJECT = /^([A-Za-z0-9._-]+)-(?:key|value)$/;
+/** What the two record-name strategies use: a record's full name, perhaps after its topic. */
+const RECORD_SUBJECT = /^(?:([A-Za-z0-9._-]+)-)?[A-Za-z_][\w.]*$/;
 
 /** The subjects that serializers use for a topic by default. */
 export function topicSubjects(topic: string): readonly [key: string, value: string] {
@@ -12,6 +16,15 @@ export function topicSubjects(topic: string): readonly [key: string, value: stri
 /** Returns T for `T-key` and `T-value`, and null for any other subject. */
 export function topicOfSubject(subject: string): string | null {
   return TOPIC_SUBJECT.exec(subject)?.[1] ?? null;
+}
+
+/**
+ * Returns the topic whose records may use a subject: T for `T-key`, `T-value` and `T-shop.Order`,
+ * ANY_TOPIC for `shop.Order`, and null for a name that no serializer's strategy gives.
+ */
+export function topicUsing(subject: string): string | null {
+  const match = RECORD_SUBJECT.exec(subject);
+  return match === null ? null : (match[1] ?? ANY_TOPIC);
 }
 
 /** @returns the end of a sentence, or null if the name is valid. */

@@ -45,7 +45,12 @@ export const mirrorCheck: CommandBody = {
   async run(context) {
     const selection = selectionFrom(context.flags);
     const config = followConfig(context.flags);
-    const registry = openSourceRegistry(context, config, context.signal);
+    const closing = new AbortController();
+    const registry = openSourceRegistry(
+      context,
+      config,
+      AbortSignal.any([context.signal, closing.signal]),
+    );
     const source = openSource(context.flags, context, config);
     await rejectKafkaDestination(context);
     const found = new Findings();
@@ -59,7 +64,8 @@ export const mirrorCheck: CommandBody = {
     if (registry !== undefined) {
       const topics = inventory.topics.map(({ name }) => name);
       const hasDestination = destination !== ANY_DESTINATION;
-      await checkSchemas(context, { source: registry, topics, hasDestination }, found);
+      const check = { source: registry, clusterId: inventory.clusterId, topics, hasDestination };
+      await checkSchemas(context, check, found).finally(() => closing.abort());
     }
     const findings = found.list();
     const [blockers = 0, warnings = 0] = ['blocker', 'warning'].map(

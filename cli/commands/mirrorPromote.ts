@@ -8,9 +8,8 @@ import { promoteTopics } from '../../client/mirror/promote.ts';
 import type { Promotion } from '../../client/mirror/promotion/round.ts';
 import { mapAtOnce } from '../../base/scheduling/atOnce.ts';
 import { isGiven, textOf } from '../command.ts';
-import type { CommandBody, CommandContext } from '../command.ts';
+import type { CommandBody } from '../command.ts';
 import { withBothSides } from '../mirror/bothSides.ts';
-import { readCopiedSchemas } from '../mirror/copiedSchemas.ts';
 import { DELETE_SOONER, copyRetentionOf, retentionLines } from '../mirror/copyRetention.ts';
 import { checkGroupSelection } from '../mirror/groupSelection.ts';
 import { SELECTION_FLAGS, SOURCE_FLAGS, SOURCE_HINTS } from '../mirror/sourceFlags.ts';
@@ -69,9 +68,7 @@ export const mirrorPromote: CommandBody = {
     };
     const outcomes = await withBothSides(context, async (sides) => {
       await checkGroupSelection(context, sides);
-      const promotions = await promoteTopics(sides, options);
-      if (sides.schemas === undefined) await warnOfUncheckedSchemas(context, promotions);
-      return promotions;
+      return await promoteTopics(sides, options);
     });
     const topics = await mapAtOnce(outcomes, TOPICS_AT_ONCE, async (each) => {
       const isPromoted = each.obstacles.length === 0;
@@ -84,21 +81,6 @@ export const mirrorPromote: CommandBody = {
     return topics.every((each) => each.isPromoted) ? EXIT.ok : EXIT.failure;
   },
 };
-
-/** The workers may have known a registry that this command was not given. */
-async function warnOfUncheckedSchemas(
-  context: CommandContext,
-  promotions: readonly Promotion[],
-): Promise<void> {
-  if (isGiven(context, 'from-registry')) return;
-  const copiedSchemas = await readCopiedSchemas(context);
-  for (const subjects of promotions.map(({ topic }) => copiedSchemas(topic).join(' and '))) {
-    if (subjects === '') continue;
-    context.output.warn(
-      `this cluster has ${subjects}, but later schemas were not looked for: repeat the command with --from-registry`,
-    );
-  }
-}
 
 function linesOf({ topic, obstacles, groups }: Promotion): string[] {
   if (obstacles.length > 0)

@@ -1,14 +1,16 @@
 /** The part of `mirror check` that concerns the source's schema registry. */
-import { topicOfSubject } from '../../base/schemas/subjects.ts';
+import { ANY_TOPIC, topicUsing } from '../../base/schemas/subjects.ts';
 import { quoted } from '../../base/text/quoting.ts';
 import type { Findings } from '../../client/mirror/check/finding.ts';
 import { expected } from '../../client/mirror/destination.ts';
+import { isOffered } from '../../client/mirror/worker/sides.ts';
 import type { SourceRegistry } from '../../client/mirror/worker/sides.ts';
 import type { CommandContext } from '../command.ts';
 import { openBuiltInRegistry } from '../schemas/registryFlags.ts';
 
 export interface SchemaCheck {
   readonly source: SourceRegistry;
+  readonly clusterId: string;
   /** The selected ones. */
   readonly topics: readonly string[];
   readonly hasDestination: boolean;
@@ -16,24 +18,33 @@ export interface SchemaCheck {
 
 export async function checkSchemas(
   context: CommandContext,
-  { source, topics, hasDestination }: SchemaCheck,
+  { source, clusterId, topics, hasDestination }: SchemaCheck,
   findings: Findings,
 ): Promise<void> {
-  if (hasDestination && (await isRegistryOff(context))) {
-    findings.add(source.isRequired ? 'registry-off' : 'schemas-stay');
+  const isOff = hasDestination && (await isRegistryOff(context));
+  if (isOff && source.origin !== 'source') {
+    findings.add(source.origin === 'flag' ? 'registry-off' : 'schemas-stay');
     return;
   }
-  const subjects = await source.registry.listSubjects().catch(expected);
+  const subjects = await listSubjects(source, clusterId).catch(expected);
+  if (subjects === null) {
+    if (hasDestination && !isOff) findings.add('no-registry');
+    return;
+  }
   if (!Array.isArray(subjects)) {
     findings.add('registry-unavailable', subjects.message);
     return;
   }
-  const selected = new Set(topics);
+  const selected = new Set([ANY_TOPIC, ...topics]);
   for (const subject of subjects) {
-    const topic = topicOfSubject(subject);
+    const topic = topicUsing(subject);
     if (topic === null) findings.add('other-subjects', quoted(subject));
-    else if (selected.has(topic)) findings.add('schemas', subject);
+    else if (selected.has(topic)) findings.add(isOff ? 'registry-off' : 'schemas', subject);
   }
+}
+
+async function listSubjects(source: SourceRegistry, clusterId: string): Promise<string[] | null> {
+  return (await isOffered(source, clusterId)) ? await source.registry.listSubjects() : null;
 }
 
 async function isRegistryOff(context: CommandContext): Promise<boolean> {

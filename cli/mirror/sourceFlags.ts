@@ -5,9 +5,11 @@ import { parseAddress } from '../../base/net/address.ts';
 import { itemsOf } from '../../base/configs/configTypes.ts';
 import { quoted } from '../../base/text/quoting.ts';
 import { securedWorld } from '../../client/io/system.ts';
+import type { KafkaSourceOptions } from '../../client/mirror/kafka/brokers.ts';
 import { KafkaSource } from '../../client/mirror/kafka/kafkaSource.ts';
 import { selectionOf } from '../../client/mirror/selection.ts';
 import type { Selection } from '../../client/mirror/selection.ts';
+import type { ClientWorld } from '../../client/world.ts';
 import { textOf } from '../command.ts';
 import type { CommandContext, FlagSpec, Given } from '../command.ts';
 import { UsageError } from '../parsing/usageError.ts';
@@ -65,6 +67,17 @@ export function openSource(
   { signal }: Pick<CommandContext, 'signal'>,
   current = followConfig(flags),
 ): KafkaSource {
+  const { world, options } = readSourceFlags(flags, current);
+  const source = new KafkaSource(world, options);
+  signal.addEventListener('abort', () => source.close(), { once: true });
+  return source;
+}
+
+/** Returns how to reach the source. */
+export function readSourceFlags(
+  flags: Given['flags'],
+  current: () => SourceConfig,
+): { readonly world: ClientWorld; readonly options: KafkaSourceOptions } {
   const given = { flags, args: [] };
   const { brokers, clientId, tls } = current();
   // Hosted services route by the server name, which cannot be an IP address (RFC 6066).
@@ -72,15 +85,14 @@ export function openSource(
     ...current().tls,
     ...(isIP(host) === 0 ? { servername: host } : {}),
   });
-  const source = new KafkaSource(securedWorld(tls === undefined ? null : { to }), {
+  const options: KafkaSourceOptions = {
     addresses: addressesOf(textOf(given, 'from') ?? brokers),
     clientId,
     get sasl() {
       return current().sasl;
     },
-  });
-  signal.addEventListener('abort', () => source.close(), { once: true });
-  return source;
+  };
+  return { world: securedWorld(tls === undefined ? null : { to }), options };
 }
 
 function addressesOf(brokers = ''): string[] {

@@ -1,4 +1,4 @@
-/** The schema registry of a mirror's source, from a flag or from Confluent's client properties. */
+/** The schema registry of a mirror's source: from a flag or client properties, or its own. */
 import type { ConnectionOptions } from 'node:tls';
 import { itemsOf } from '../../base/configs/configTypes.ts';
 import { WalrusError, isWalrusError } from '../../base/errors.ts';
@@ -12,8 +12,10 @@ import { UsageError } from '../parsing/usageError.ts';
 import { Options } from './options.ts';
 import { invalid } from './properties.ts';
 import type { SourceConfig } from './sourceConfig.ts';
+import { readSourceFlags } from './sourceFlags.ts';
 import { tlsOptionsOf } from './sourceTls.ts';
 import { checkedToken } from './tokens.ts';
+import { openWalrusRegistry } from './walrusRegistry.ts';
 
 const URL_OPTION = 'schema.registry.url';
 const PREFIX = 'schema.registry.';
@@ -31,13 +33,13 @@ export const SOURCE_REGISTRY_FLAG = {
     value: 'URL',
     description:
       "The source's schema registry, from which the topics' schemas are copied; or none. Its credentials go into --from-config.",
-    default: `${URL_OPTION} of --from-config, if the destination's registry is on`,
+    default: `${URL_OPTION} of --from-config, or else a Walrus source's own`,
   },
 } as const satisfies Record<string, FlagSpec>;
 
 /**
  * @param config - Returns the properties, which are read again from time to time.
- * @returns undefined if no registry is named.
+ * @returns undefined for `--from-registry none`.
  */
 export function openSourceRegistry(
   given: Given,
@@ -47,16 +49,20 @@ export function openSourceRegistry(
   const current = (): Options => config().options ?? NO_OPTIONS;
   const flag = textOf(given, 'from-registry');
   const [listed = ''] = itemsOf(current().text(URL_OPTION) ?? '');
-  if (flag === NONE || (flag === undefined && listed === '')) return undefined;
+  if (flag === NONE) return undefined;
+  if (flag === undefined && listed === '') {
+    const { world, options } = readSourceFlags(given.flags, config);
+    return { registry: openWalrusRegistry(world, options, signal), origin: 'source' };
+  }
   if (flag !== undefined) {
     const url = parseRegistryUrl('--from-registry', flag);
     if (url.username + url.password !== '')
       throw new UsageError('--from-registry must not contain credentials: use --from-config');
-    return { registry: connect(url, current, signal), isRequired: true };
+    return { registry: connect(url, current, signal), origin: 'flag' };
   }
   try {
     const url = parseRegistryUrl(URL_OPTION, listed);
-    return { registry: connect(url, current, signal), isRequired: false };
+    return { registry: connect(url, current, signal), origin: 'properties' };
   } catch (error) {
     if (!isWalrusError(error)) throw error;
     // Earlier releases ignored these properties, so a fault in them must not stop the records.
@@ -64,7 +70,7 @@ export function openSourceRegistry(
     const { clock } = systemWorld();
     return {
       registry: new RegistryClient({ name: URL_OPTION, clock, transport }),
-      isRequired: false,
+      origin: 'properties',
     };
   }
 }

@@ -30,9 +30,12 @@ export class DecodingFormatter {
   readonly #schemas: RecordSchemas<Decoder>;
   readonly #layout: Layout;
   readonly #parts: readonly Part[];
+  /** An outside registry may find an id only in the named subject. */
+  readonly #namesSubject: boolean;
   #isFirst = true;
 
   private constructor(context: CommandContext, schemas: RecordSchemas<Decoder>) {
+    this.#namesSubject = !isGiven(context, 'registry');
     this.#schemas = schemas;
     this.#layout = layoutOf(context);
     const flags = { key: 'decode-keys', value: 'decode' };
@@ -117,7 +120,8 @@ export class DecodingFormatter {
     try {
       const { schema, payload } = splitFrame(data, header?.value ?? null);
       using = ` with schema ${schema}`;
-      return { schema, json: (await this.#schemas.get(schema))(payload) };
+      const subject = this.#namesSubject ? `${record.topic}-${part}` : undefined;
+      return { schema, json: (await this.#schemas.get(schema, subject))(payload) };
     } catch (cause) {
       const { topic, partition, offset } = record;
       const message = `Cannot decode the ${part} at offset ${offset} of ${topic}/${partition}${using}: ${printable(FieldError.describe(cause))}`;

@@ -11,18 +11,22 @@ const CACHED_COUNT_MAX = 200;
 export class RecordSchemas<Codec> {
   readonly #registry: RegistryClient;
   readonly #create: (schema: RecordSchema) => Codec;
-  readonly #cached = new Map<number | string, Codec>();
+  readonly #cached = new Map<string, Codec>();
 
   constructor(registry: RegistryClient, create: (schema: RecordSchema) => Codec) {
     this.#registry = registry;
     this.#create = create;
   }
 
-  /** @throws {WalrusError} SCHEMA_NOT_FOUND, INVALID_SCHEMA, or why the registry has failed. */
-  async get(id: number | string): Promise<Codec> {
-    const cached = this.#cached.get(id);
+  /**
+   * @param subject - That of the record's topic.
+   * @throws {WalrusError} SCHEMA_NOT_FOUND, INVALID_SCHEMA, or why the registry has failed.
+   */
+  async get(id: number | string, subject?: string): Promise<Codec> {
+    const key = `${id} ${subject}`;
+    const cached = this.#cached.get(key);
     if (cached !== undefined) return cached;
-    const found = await this.#registry.readSchema(id);
+    const found = await this.#registry.readSchema(id, subject);
     const references = await readReferences(found, (each) => this.#registry.readReference(each));
     try {
       const codec = this.#create({
@@ -31,7 +35,7 @@ export class RecordSchemas<Codec> {
         references,
       });
       if (this.#cached.size >= CACHED_COUNT_MAX) this.#cached.clear();
-      this.#cached.set(id, codec);
+      this.#cached.set(key, codec);
       return codec;
     } catch (cause) {
       const message = `Schema ${id} cannot be used: ${FieldError.describe(cause)}`;

@@ -1,10 +1,10 @@
 /**
- * Copies the schemas of mirrored topics from the source's registry: the subjects `T-key` and
- * `T-value`, and those that they reference. Like a worker, it needs no state that outlasts it.
+ * Copies the schemas of mirrored topics from the source's registry: the subjects that their records
+ * may use, and those that these reference. Like a worker, it needs no state that outlasts it.
  */
 import { WalrusError } from '../../base/errors.ts';
 import { mapAtOnce } from '../../base/scheduling/atOnce.ts';
-import { topicSubjects } from '../../base/schemas/subjects.ts';
+import { ANY_TOPIC, topicUsing } from '../../base/schemas/subjects.ts';
 import { quoted } from '../../base/text/quoting.ts';
 import { builtInRegistry } from '../registry/builtInRegistry.ts';
 import {
@@ -15,16 +15,22 @@ import {
   readSubjects,
   selectSubjects,
 } from '../registry/inventory.ts';
+import { nullIfNotFound } from '../registry/registryClient.ts';
 import type { RegistryClient } from '../registry/registryClient.ts';
 import type { ListedVersion, RegistryConfig } from '../registry/responses.ts';
 import { HAS_RULES, VersionCopy } from '../registry/versionCopy.ts';
 import { expected } from './destination.ts';
+import { sampleSchemaIds } from './promotion/sampledIds.ts';
+import type { SourceTopic } from './source.ts';
+import { isOffered } from './worker/sides.ts';
 import type { Sides, SourceRegistry } from './worker/sides.ts';
 
 /** Only a full pass sees changed levels, and deletions of versions other than the latest. */
 const FULL_PASS_MS = 10 * 60_000;
-/** For more changed topics, listing the whole registry takes fewer requests. */
-const SINGLE_TOPICS_MAX = 50;
+/** For more changed subjects, listing the whole registry takes fewer requests. */
+const SINGLE_SUBJECTS_MAX = 100;
+const REGISTRY_OFF =
+  "this cluster's registry is off: turn on the setting schemaRegistry, or give --from-registry none";
 
 /** Begins the obstacle of a topic whose schemas are incomplete. */
 export const SCHEMAS_NOT_COPIED = 'its schemas are not copied';
@@ -33,14 +39,17 @@ export class SchemaMirror {
   readonly #sides: Sides;
   readonly #source: SourceRegistry;
   readonly #destination: RegistryClient;
-  /** By topic: the latest versions that the source had before its last complete copy. */
+  /** By subject: the latest version that the source had before its last complete copy. */
   #copied = new Map<string, string>();
-  /** By topic. */
+  /** By topic, or ANY_TOPIC. */
   #problems = new Map<string, string>();
+  /** Those of the last pass. A new topic may have subjects that are soft-deleted. */
+  #users: ReadonlySet<string> = new Set();
   #fullPassAtMs = -Infinity;
   #reservedId = -1;
-  /** Topics that are promoted together share it. */
-  #finalReservation: Promise<void> | undefined;
+  /** Topics that are promoted together share these. */
+  #finalSubjects: Promise<string[]> | undefined;
+  #finalSharedCopy: Promise<string | undefined> | undefined;
 
   constructor(sides: Sides, source: SourceRegistry) {
     this.#sides = sides;
@@ -50,7 +59,7 @@ export class SchemaMirror {
 
   /** Returns what the last `follow` has found wrong with a topic's schemas. */
   obstaclesOf(topic: string): string[] {
-    return asObstacles(this.#problems.get(topic));
+    return asObstacles(this.#problems.get(topic) ?? this.#problems.get(ANY_TOPIC));
   }
 
   /**
@@ -58,88 +67,130 @@ export class SchemaMirror {
    * @returns false if the schemas stay at the source, because the destination's registry is off.
    * @throws {WalrusError} Why no topic could be copied.
    */
-  async follow(topics: readonly string[]): Promise<boolean> {
+  async follow(clusterId: string, topics: readonly string[]): Promise<boolean> {
     try {
-      const isWanted = await this.#isWanted();
-      this.#problems = isWanted ? await this.#copyChanges(topics) : new Map<string, string>();
-      return isWanted;
+      const hasSchemas = await isOffered(this.#source, clusterId);
+      const isWanted = hasSchemas && (await this.#isWanted());
+      const users = new Set([ANY_TOPIC, ...topics]);
+      if (isWanted) this.#problems = await this.#copyChanges(users);
+      else this.#problems = hasSchemas ? await this.#findStranded() : new Map<string, string>();
+      return isWanted || !hasSchemas;
     } catch (error) {
-      this.#problems = new Map(topics.map((topic) => [topic, expected(error).message]));
+      this.#problems = new Map([[ANY_TOPIC, expected(error).message]]);
       throw error;
     }
   }
 
   /** The last pass before a promotion. @returns the obstacles. */
-  async copyFinally(topic: string, { copiesLevels }: { copiesLevels: boolean }): Promise<string[]> {
+  async copyFinally(
+    clusterId: string,
+    topic: SourceTopic,
+    { copiesLevels }: { copiesLevels: boolean },
+  ): Promise<string[]> {
     try {
-      if (!(await this.#isWanted())) return [];
-      const { registry } = this.#source;
-      await (this.#finalReservation ??= listLatest(registry).then((all) => this.#reserve(all)));
-      const versions = await readSubjects(registry, topicSubjects(topic));
-      return asObstacles((await this.#store([topic], versions, copiesLevels)).get(topic));
+      if (!(await isOffered(this.#source, clusterId)))
+        return asObstacles(await this.#findUnknownId(topic));
+      if (!(await this.#isWanted())) {
+        const stranded = await this.#findStranded();
+        return asObstacles(stranded.get(topic.name) ?? stranded.get(ANY_TOPIC));
+      }
+      const subjects = await (this.#finalSubjects ??= this.#listFinally());
+      const copy = async (user: string): Promise<string | undefined> => {
+        const own = subjects.filter((subject) => topicUsing(subject) === user);
+        const versions = await readSubjects(this.#source.registry, own);
+        return [...(await this.#store(own, versions, copiesLevels)).values()][0];
+      };
+      const sharedProblem = await (this.#finalSharedCopy ??= copy(ANY_TOPIC));
+      return asObstacles((await copy(topic.name)) ?? sharedProblem);
     } catch (error) {
       return asObstacles(expected(error).message);
     }
   }
 
-  /** A client's properties may name a registry that is meant to stay where it is. */
-  async #isWanted(): Promise<boolean> {
-    return this.#source.isRequired || (await this.#destination.isOn());
+  async #listFinally(): Promise<string[]> {
+    const { registry } = this.#source;
+    await this.#reserve(await listLatest(registry));
+    return await registry.listSubjects({ deleted: true });
   }
 
-  async #copyChanges(topics: readonly string[]): Promise<Map<string, string>> {
+  async #isWanted(): Promise<boolean> {
+    return this.#source.origin === 'flag' || (await this.#destination.isOn());
+  }
+
+  /**
+   * A client's properties may name a registry that is meant to stay where it is, but a built-in one
+   * goes with its cluster. @returns the problems by topic.
+   */
+  async #findStranded(): Promise<Map<string, string>> {
+    const { registry, origin } = this.#source;
+    const subjects = origin === 'source' ? await registry.listSubjects({ deleted: true }) : [];
+    return byTopic(subjects.map((subject) => [subject, REGISTRY_OFF]));
+  }
+
+  /** Once applications use this cluster's registry, it must know the ids in their records. */
+  async #findUnknownId(topic: SourceTopic): Promise<string | undefined> {
+    if (!(await this.#destination.isOn())) return undefined;
+    for (const id of await sampleSchemaIds(this.#sides.source, topic)) {
+      const reading = this.#destination.readSchema(id, `${topic.name}-value`);
+      if ((await reading.catch(nullIfNotFound)) === null)
+        return `its records name schema ${id}, which this cluster lacks: name the source's registry with --from-registry, or give --from-registry none`;
+    }
+    return undefined;
+  }
+
+  /** @param users - The topics, and ANY_TOPIC. @returns the problems by topic. */
+  async #copyChanges(users: ReadonlySet<string>): Promise<Map<string, string>> {
     const { registry } = this.#source;
+    const isUsed = ({ subject }: ListedVersion): boolean => users.has(topicUsing(subject) ?? '');
     const latest = await listLatest(registry);
     await this.#reserve(latest);
-    const states = statesOf(topics, latest);
-    const changed = topics.filter((topic) => this.#copied.get(topic) !== states.get(topic));
+    const states = new Map(
+      latest.filter(isUsed).map((it) => [it.subject, `${it.version}:${it.id}`]),
+    );
+    let subjects = [...new Set([...states.keys(), ...this.#copied.keys()])].filter(
+      (each) => users.has(topicUsing(each) ?? '') && this.#copied.get(each) !== states.get(each),
+    );
     const nowMs = this.#sides.world.clock.monotonicMs();
-    const isDue = nowMs - this.#fullPassAtMs >= FULL_PASS_MS;
-    const wanted = isDue ? topics : changed;
-    const subjects = wanted.flatMap((topic) => topicSubjects(topic));
+    const hasNewTopic = [...users].some((each) => !this.#users.has(each));
+    const isDue = hasNewTopic || nowMs - this.#fullPassAtMs >= FULL_PASS_MS;
     let versions: ListedVersion[];
-    if (isDue || wanted.length > SINGLE_TOPICS_MAX) {
+    if (isDue || subjects.length > SINGLE_SUBJECTS_MAX) {
       const all = await readEverything(registry);
       await this.#reserve(all);
+      if (isDue) subjects = [...new Set(all.filter(isUsed).map(({ subject }) => subject))];
       versions = selectSubjects(all, subjects);
     } else versions = await readSubjects(registry, subjects);
-    const problems = await this.#store(wanted, versions, true);
+    const problems = await this.#store(subjects, versions, true);
     if (isDue) this.#fullPassAtMs = nowMs;
-    this.#copied = new Map([...states].filter(([topic]) => !problems.has(topic)));
-    return problems;
+    this.#users = users;
+    // No state is '', so the next pass tries these again.
+    this.#copied = new Map([...states, ...[...problems.keys()].map((it) => [it, ''] as const)]);
+    return byTopic([...problems]);
   }
 
   /** Also for other subjects, so that they can still be imported later. */
   async #reserve(versions: readonly ListedVersion[]): Promise<void> {
     const id = highestId(versions);
-    if (id <= this.#reservedId) return;
+    if (id === 0 || id <= this.#reservedId) return;
     await this.#destination.reserveIds(id);
     this.#reservedId = Math.max(this.#reservedId, id);
   }
 
-  /** @returns the problems by topic. A reference that fails makes its users fail too. */
+  /** @returns the problems by subject. A reference that fails makes its users fail too. */
   async #store(
-    topics: readonly string[],
+    subjects: readonly string[],
     versions: readonly ListedVersion[],
     copiesLevels: boolean,
   ): Promise<Map<string, string>> {
     await this.#reserve(versions);
     const copy = new VersionCopy(this.#destination, { stopsAtConflict: false });
     await copy.run(versions);
-    const present = new Set(versions.map(({ subject }) => subject));
-    const subjects = topics
-      .flatMap((topic) => topicSubjects(topic))
-      .filter((it) => present.has(it));
-    const problems = new Map([
-      ...(copiesLevels ? await this.#copyLevels(subjects) : []),
-      ...copy.problems,
-    ]);
-    return new Map(
-      topics.flatMap((topic) => {
-        const [problem] = topicSubjects(topic).flatMap((subject) => problems.get(subject) ?? []);
-        return problem === undefined ? [] : [[topic, problem]];
-      }),
+    const wanted = new Set(subjects);
+    const present = [...new Set(versions.map(({ subject }) => subject))].filter((it) =>
+      wanted.has(it),
     );
+    const problems = [...(copiesLevels ? await this.#copyLevels(present) : []), ...copy.problems];
+    return new Map(problems.filter(([subject]) => wanted.has(subject)));
   }
 
   /**
@@ -170,17 +221,8 @@ function asObstacles(problem: string | undefined): string[] {
   return problem === undefined ? [] : [`${SCHEMAS_NOT_COPIED}: ${problem}`];
 }
 
-/** Returns a text for each topic that changes with its latest versions. */
-function statesOf(
-  topics: readonly string[],
-  latest: readonly ListedVersion[],
-): Map<string, string> {
-  const states = new Map(latest.map(({ subject, version, id }) => [subject, `${version}:${id}`]));
-  const stateOf = (topic: string): string =>
-    topicSubjects(topic)
-      .map((subject) => states.get(subject) ?? '')
-      .join();
-  return new Map(topics.map((topic) => [topic, stateOf(topic)]));
+function byTopic(problems: readonly (readonly [string, string])[]): Map<string, string> {
+  return new Map(problems.map(([subject, problem]) => [topicUsing(subject) ?? '', problem]));
 }
 
 async function effectiveConfigs(

@@ -6,9 +6,12 @@ import { RegistryClient } from './registryClient.ts';
 /** Names the method of `Admin` that returns it. It is no part of the public API. */
 export const REGISTRY = Symbol('registry');
 
-export function builtInRegistry(requests: AdminRequests): RegistryClient {
+export function builtInRegistry(
+  requests: AdminRequests,
+  name = 'The schema registry',
+): RegistryClient {
   return new RegistryClient({
-    name: 'The schema registry',
+    name,
     clock: requests.world.clock,
     transport: (request) => requests.callNew(callSchemaRegistry, request),
   });

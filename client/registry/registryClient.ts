@@ -100,10 +100,11 @@ export class RegistryClient {
     );
   }
 
-  /** @param id - An id, or a GUID. */
-  readSchema(id: number | string): Promise<SchemaDefinition> {
+  /** @param id - An id, or a GUID. @param subject - That of the record's topic. */
+  readSchema(id: number | string, subject?: string): Promise<SchemaDefinition> {
     const path = `/schemas/${typeof id === 'number' ? 'ids' : 'guids'}/${encodeURIComponent(id)}`;
-    return this.#call(get(path), asDefinition);
+    const query = subject === undefined ? '' : `?subject=${encodeURIComponent(subject)}`;
+    return this.#call(get(path + query), asDefinition);
   }
 
   /** Lists the subjects that have a schema, including soft-deleted ones. */

@@ -27,6 +27,8 @@ export class VersionCopy {
   readonly problems = new Map<string, string>();
   readonly #destination: RegistryClient;
   readonly #options: CopyOptions;
+  /** By `versionKey`. */
+  readonly #rejected = new Set<string>();
 
   constructor(destination: RegistryClient, options: CopyOptions) {
     this.#destination = destination;
@@ -37,7 +39,8 @@ export class VersionCopy {
   async run(versions: readonly ListedVersion[]): Promise<void> {
     let doneCount = 0;
     for (const batch of batchesOf(inImportOrder(versions))) {
-      const isStored = !batch.some((each) => each.hasRules) && (await this.#store(batch)) === null;
+      const isSound = batch.every((each) => this.#obstacleOf(each) === null);
+      const isStored = isSound && (await this.#store(batch)) === null;
       if (!isStored) await this.#storeEach(batch);
       doneCount += batch.length;
       this.#options.onProgress?.(doneCount, versions.length);
@@ -47,11 +50,20 @@ export class VersionCopy {
   /** A version that is rejected does not keep the others out. */
   async #storeEach(batch: readonly ListedVersion[]): Promise<void> {
     for (const each of batch) {
-      const problem = each.hasRules ? HAS_RULES : await this.#store([each]);
-      if (problem === null || this.problems.has(each.subject)) continue;
+      const problem = this.#obstacleOf(each) ?? (await this.#store([each]));
+      if (problem === null) continue;
+      this.#rejected.add(versionKey(each));
+      if (this.problems.has(each.subject)) continue;
       const name = `version ${each.version} of ${quoted(each.subject)} (id ${each.id})`;
       this.problems.set(each.subject, `Cannot import ${name}: ${problem}`);
     }
+  }
+
+  /** The destination may have another schema in the place of a reference that it has rejected. */
+  #obstacleOf({ hasRules, references = [] }: ListedVersion): string | null {
+    const missing = references.find((each) => this.#rejected.has(versionKey(each)));
+    if (missing !== undefined) return `its reference ${quoted(missing.subject)} is not copied`;
+    return hasRules ? HAS_RULES : null;
   }
 
   /** @returns why the destination rejects one of the versions; null if it has them all. */

@@ -129,24 +129,24 @@ test('a GUID in a header names the schema', async () => {
   expect((await run('consume orders --decode --from 3')).out).toBe('{"id":7}\n');
 });
 
-describe('a mirror', () => {
-  /** @returns a function that stops the worker, and returns what it has written. */
-  function startWorker(flags: string, destination = west): () => Promise<string> {
-    const controller = new AbortController();
-    let text = '';
-    const write = (content: string | Uint8Array): void => void (text += String(content));
-    const running = dispatch(`mirror run ${flags}`.split(' '), {
-      streams: { out: write, err: write },
-      signal: controller.signal,
-      addresses: destination.addresses,
-    });
-    return async () => {
-      controller.abort();
-      await running;
-      return text;
-    };
-  }
+/** @returns a function that stops the worker, and returns what it has written. */
+function startWorker(flags: string, destination = west): () => Promise<string> {
+  const controller = new AbortController();
+  let text = '';
+  const write = (content: string | Uint8Array): void => void (text += String(content));
+  const running = dispatch(`mirror run ${flags}`.split(' '), {
+    streams: { out: write, err: write },
+    signal: controller.signal,
+    addresses: destination.addresses,
+  });
+  return async () => {
+    controller.abort();
+    await running;
+    return text;
+  };
+}
 
+describe('a mirror', () => {
   const from = (registryUrl: string): string => {
     const lines = [
       `bootstrap.servers=${east.bootstrapServers}`,
@@ -218,6 +218,65 @@ describe('a mirror', () => {
   });
 });
 
+test('a standby of a Walrus cluster gets its schemas without being told', async () => {
+  await using source = await startCluster({
+    nodes: 1,
+    users: [{ name: 'ann', password: 'secret' }],
+    settings: { accessControl: 'on', superUsers: 'ann' },
+  });
+  await using standby = await startCluster({ nodes: 1 });
+  const runThere = (line: string) =>
+    runChecked(
+      source.bootstrapServers,
+      `${line} --user ann --password-file ${file('pw', 'secret')}`,
+    );
+  const runHere = (line: string, exitCode = 0) =>
+    runChecked(standby.bootstrapServers, line, exitCode);
+  await runThere('topic create events');
+  const subjects = ['events-shop.Paid', 'events-value', 'other-value', 'shop.Refunded'];
+  for (const [at, subject] of subjects.entries())
+    await runThere(`schema register ${subject} ${file('s.json', { maxLength: at })}`);
+  const properties = [
+    `bootstrap.servers=${source.bootstrapServers}`,
+    'security.protocol=SASL_PLAINTEXT',
+    'sasl.mechanism=SCRAM-SHA-256',
+    'sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required username="ann" password="secret";',
+  ];
+  const flags = `--from-config ${file('ann.properties', properties.join('\n'))}`;
+  expect((await runHere(`mirror check ${flags}`)).out).toMatch(/copied with their ids[^]*Refunded/);
+  const stop = startWorker(flags, standby);
+  await waitForOutput(standby.bootstrapServers, 'schema list', 'shop.Refunded').finally(stop);
+  expect((await runHere('schema delete events-shop.Paid --yes', 2)).err).toContain('is a mirror');
+  await runThere(`schema register shop.Late ${file('s.json', { maxLength: 9 })}`);
+  await runHere(`mirror promote events ${flags}`);
+  expect((await runHere('schema list')).out).toMatch(
+    /^SUBJECT.*\nevents-shop.Paid .*\nevents-value .*\nshop.Late .*\nshop.Refunded .*\n$/,
+  );
+});
+
+test("records of an unknown registry are not decoded with this cluster's schemas", async () => {
+  await using source = await startCluster({ nodes: 1, settings: { schemaRegistry: false } });
+  await using used = await startCluster({ nodes: 1 });
+  const runHere = (line: string, exitCode = 0) => runChecked(used.bootstrapServers, line, exitCode);
+  await runHere('topic create mine');
+  await runHere(`schema register mine-value ${file('mine.avsc', '"int"')}`);
+  await runChecked(source.bootstrapServers, 'topic create theirs');
+  await runChecked(
+    source.bootstrapServers,
+    `produce theirs ${file('r', '\0\0\0\0\x01\x02\n')}`,
+  );
+  const flags = `--from ${source.bootstrapServers}`;
+  const stop = startWorker(flags, used);
+  await waitForOutput(used.bootstrapServers, 'consume theirs --json', '"offset":0').finally(stop);
+  const decoded = await walrus(used.bootstrapServers, 'consume theirs --decode');
+  expect(decoded.out + decoded.err).toMatch(/^\D+offset 0.*comes from another cluster/);
+  const { out } = await runHere(`mirror promote theirs ${flags} --wait 0s`, 1);
+  expect(out).toContain('its records name schema 1, which this cluster lacks');
+  await runHere(`mirror promote theirs ${flags} --from-registry none`);
+  const added = await runHere(`schema register theirs-value ${order()} --json`);
+  expect((JSON.parse(added.out) as { id: number }).id).toBeGreaterThan(100_000_000);
+});
+
 test('an import that meets a taken id says how to free it', async () => {
   await using source = await startCluster({ nodes: 1 });
   await using used = await startCluster({ nodes: 1 });
@@ -253,7 +312,7 @@ test('an outside registry takes a CA and credentials from files', async () => {
   const checked = await runWest(
     `mirror check --from ${east.bootstrapServers} --from-config ${config} --topics copy`,
   );
-  expect(checked.out).toMatch(/not named after a topic.*\n +- a\n/);
+  expect(checked.out).toMatch(/copied with their ids.*\n +- a\n/);
   const inUrl = await runChecked('', line.replace('://', '://ann:guess@'), 2);
   expect(wrong.err + inUrl.err).not.toContain('guess');
 });

@@ -65,6 +65,18 @@ test('two restores of one backup assign different ids', async () => {
   expect(Math.abs(first - second)).toBeGreaterThan(1000);
 });
 
+test('a topic comes back with the subjects of its record names', async () => {
+  const { world, topic } = await startWithSchemas();
+  await register(world, 'shop.Paid', 3);
+  await register(world, `${topic}-shop.Paid`, 4);
+  await world.backUp();
+  await remove(world, 'shop.Paid');
+  await restore(world, { topic, as: 'copy' });
+  const { schemas } = world.metadata;
+  expect(schemas.versionsOf('copy-shop.Paid')).toMatchObject([{ isDeleted: false }]);
+  expect(schemas.versionsOf('shop.Paid')).toMatchObject([{ isDeleted: true }]);
+});
+
 test('a topic comes back with its deleted schemas and their references', async () => {
   const { world, topic, subject } = await startWithSchemas();
   await world.deleteTopic(topic);

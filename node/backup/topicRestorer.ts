@@ -310,7 +310,7 @@ export class TopicRestorer {
     propose: Propose,
   ): Promise<void> {
     const { metadata, logger } = this.#options;
-    const subjects = renameTopicSubjects(source, name);
+    const subjects = renameTopicSubjects(backup, source, name);
     for (const command of planRestoration(backup, metadata.state, subjects)) {
       await propose(command).catch((error: unknown) => {
         if (!isWalrusError(error, 'INVALID_CONFIG', 'LIMIT_REACHED')) throw error;

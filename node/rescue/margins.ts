@@ -2,10 +2,7 @@
  * How far a recovery skips ahead (F1). The lost majority may have continued without the survivor,
  * and nothing on its disk says how far. So each counter skips more than they can have used.
  */
-import { encodeUtf8 } from '../../base/binary/bytes.ts';
-import { crc32c } from '../../base/binary/crc32c.ts';
 import { DEFAULT_OFFSET_GAP } from '../../base/cluster/offsetGap.ts';
-import { SCHEMA_ID_MAX, SKIPPED_SCHEMA_IDS } from '../../base/schemas/limits.ts';
 import { nextOffsetAfter } from '../state/readerOffsets.ts';
 
 /** What a generation that the survivor has missed may have taken: rounding, a skip, and use. */
@@ -16,7 +13,6 @@ const MARGINS = {
   segmentId: 10 ** 7,
   topicId: 10 ** 9,
   producerId: 10 ** 12,
-  schemaId: SKIPPED_SCHEMA_IDS,
   /** The ids of group members contain a log index. */
   logIndex: 10 ** 10,
 } as const;
@@ -28,18 +24,6 @@ const MARGINS = {
 export function skipAhead(counter: keyof typeof MARGINS, known: number, skipped: number): number {
   const margin = MARGINS[counter];
   return (Math.ceil(known / margin) + 1 + MARGINS_PER_GENERATION * skipped) * margin;
-}
-
-/** About 200 restores fit into the ids. */
-const SCHEMA_ID_SCATTER = 16_000_000;
-
-/**
- * One backup can be restored twice, and schema ids travel with records to other systems. So each
- * new cluster also skips a distance of its own, which its unique name decides.
- */
-export function skipSchemaIds(nextId: number, skipped: number, name: string): number {
-  const scatter = crc32c(encodeUtf8(name)) % SCHEMA_ID_SCATTER;
-  return Math.min(skipAhead('schemaId', nextId, skipped) + scatter, SCHEMA_ID_MAX + 1);
 }
 
 /** How far offsets skip. */

@@ -19,6 +19,7 @@ import { MAX_SALVAGED_PARTITIONS } from '../state/limits.ts';
 import type { MutableMetadata, MutablePartition, MutableTopic } from '../state/mutableMetadata.ts';
 import { defaultReplication, isMember, segmentAt, stagedSegments } from '../state/queries.ts';
 import { readerOffsetsOf } from '../state/readerOffsets.ts';
+import { drawNextId } from '../state/schemas/idRanges.ts';
 import { evictOldest } from '../state/tiering/evictions.ts';
 import { uploadedCountOf, uploadedTo } from '../state/tiering/remoteLog.ts';
 import { forgetTopicEnds } from '../state/tiering/topicRestores.ts';
@@ -27,7 +28,7 @@ import { emptyDigest, formatDigest } from '../storage/digest.ts';
 import type { DiskIdentity } from '../storage/types.ts';
 import type { Run } from './intactRecords.ts';
 import type { Inventory, Stray } from './inventory.ts';
-import { skipAhead, skipOffsets, skipSchemaIds } from './margins.ts';
+import { skipAhead, skipOffsets } from './margins.ts';
 import type { OffsetMargin } from './margins.ts';
 import type { PartitionPlan, RecoveryPlan, SalvagePlan } from './plan.ts';
 import { stopAfterSkip } from '../state/mirrors/seals.ts';
@@ -101,7 +102,8 @@ export class Rewrite {
     state.nextSegmentId = segmentId(skipAhead('segmentId', known, skipped));
     state.nextTopicId = skipAhead('topicId', state.nextTopicId, skipped);
     state.nextProducerId = skipAhead('producerId', state.nextProducerId, skipped);
-    state.schemas.nextId = skipSchemaIds(state.schemas.nextId, skipped, tokenPrefix);
+    // One backup can be restored twice, so the new cluster's unique name decides.
+    state.schemas.nextId = drawNextId(state.schemas, tokenPrefix);
     state.lastApplied = logIndex(skipAhead('logIndex', state.lastApplied, skipped));
     for (const topic of state.topics.values()) stopAfterSkip(topic, 'A restore or forced recovery');
   }

@@ -33,5 +33,5 @@ export async function addLaterSchemas(
     const result = alterSubject(state, command);
     if (!result.ok) logger.log('warn', 'cannot restore a later schema', { reason: result.message });
   }
-  state.schemas.nextId = Math.max(state.schemas.nextId, schemas.nextId);
+  state.schemas.nextId = schemas.nextId;
 }

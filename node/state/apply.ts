@@ -55,7 +55,7 @@ import { applyTiering, isTieringCommand } from './tiering/applyTiering.ts';
 import { alterMirrors, createMirror } from './mirrors/alterMirrors.ts';
 import { acceptLoss } from './handlers/acceptLoss.ts';
 import { noteStorageQuotas, setStorageQuota } from './handlers/storageQuotas.ts';
-import { alterSubject, reserveSchemaIds } from './schemas/alterSubject.ts';
+import { alterSubject, moveSchemaIds, reserveSchemaIds } from './schemas/alterSubject.ts';
 
 /**
  * Applies the command at a Raft index.
@@ -200,6 +200,8 @@ function dispatch(state: MutableMetadata, command: Command): ApplyResult {
       return alterSubject(state, command);
     case 'ReserveSchemaIds':
       return reserveSchemaIds(state, command);
+    case 'MoveSchemaIds':
+      return moveSchemaIds(state, command);
     case 'SetZone':
       return setZone(state, command);
     case 'DeclarePolicies':

@@ -389,6 +389,8 @@ export type Command =
       readonly change: SubjectChange;
     }
   | { readonly type: 'ReserveSchemaIds'; readonly nextId: number }
+  /** Sets the next id, if that is still `fromId`. */
+  | { readonly type: 'MoveSchemaIds'; readonly fromId: number; readonly nextId: number }
   | { readonly type: 'SetZone'; readonly nodeId: NodeId; readonly zone: string }
   /** The smallest heap among the nodes, which the limits of the metadata follow. */
   | { readonly type: 'SetCapacity'; readonly heapBytes: number }

@@ -82,6 +82,7 @@ const COMMAND_FEATURES: { readonly [T in CommandType]?: Feature } = {
   NoteStorageQuotas: 'storageQuotas',
   AlterSubject: 'schemaRegistry',
   ReserveSchemaIds: 'schemaRegistry',
+  MoveSchemaIds: 'schemaIdRanges',
 };
 
 /** The level that a cluster must have before a command may be proposed. */

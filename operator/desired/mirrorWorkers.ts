@@ -10,7 +10,13 @@ import type { WalrusMirror } from '../api/walrusMirror.ts';
 import { USER_RULES_MAX } from '../api/limits.ts';
 import { USER_KIND } from '../api/walrusUser.ts';
 import { imageOf } from './desired.ts';
-import { CLIENT_PORT, MANAGER, MANAGER_LABEL, mirrorWorkersOf } from './names.ts';
+import {
+  CLIENT_PORT,
+  MANAGER,
+  MANAGER_LABEL,
+  hasSchemaRegistry,
+  mirrorWorkersOf,
+} from './names.ts';
 import { marked } from './object.ts';
 import { CONTAINER_SECURITY, podSecurityContext, withDefaultUser } from './podUser.ts';
 import { resourcesOf } from './resources.ts';
@@ -90,7 +96,9 @@ function denialsFor(
 /** The schema leaves space for every Allow rule. Denials get what remains. */
 export function workerUser(mirror: WalrusMirror, target: WalrusCluster): KubernetesObject {
   const { cluster, topics, groups, excludeTopics, excludeGroups } = mirror.spec;
-  const importing = mirror.spec.source.schemaRegistryUrl === undefined ? [] : ['AlterConfigs'];
+  const url = mirror.spec.source.schemaRegistryUrl;
+  const copiesSchemas = url === undefined ? hasSchemaRegistry(target) : url !== 'none';
+  const importing = copiesSchemas ? ['AlterConfigs'] : [];
   const rules = [
     { resource: 'Cluster', operations: ['Describe', ...importing], effect: 'Allow' },
     ...rulesFor('Topic', TOPIC_OPERATIONS, topics),

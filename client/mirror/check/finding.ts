@@ -43,8 +43,8 @@ const KINDS = {
   ],
   'registry-off': [
     'blocker',
-    "The destination's schema registry is off, so --from-registry cannot be followed",
-    'Turn on the setting schemaRegistry, or leave the flag out',
+    "The destination's schema registry is off, so the source's schemas cannot be copied",
+    'Turn on the setting schemaRegistry, or give --from-registry none',
   ],
   'old-format': [
     'blocker',
@@ -163,7 +163,7 @@ const KINDS = {
   ],
   'other-subjects': [
     'warning',
-    'Subjects that are not named after a topic are copied only if a copied schema references them',
+    'Subjects that are not named after a topic or a record are copied only if a copied schema references them',
     'If serializers use them directly, run `walrus schema import` before and after the cutover',
   ],
   passwords: [
@@ -241,6 +241,11 @@ const KINDS = {
     'note',
     'These subjects are copied with their ids and references',
     "At the cutover, give their serializers the URL of Walrus's registry",
+  ],
+  'no-registry': [
+    'note',
+    'No schema registry of the source is named, so no schemas are copied',
+    'If its records have schemas, give --from-registry URL',
   ],
   'schemas-stay': [
     'note',

@@ -98,7 +98,7 @@ export class PromotionRound {
     const reading = await this.#finalReading();
     const unsettled = groupObstacles(topic, [this.#baseline.groups, reading], this.#options);
     if (unsettled.length > 0) return rejected(topic, unsettled, false);
-    const unknown = await this.#copySchemas(listed);
+    const unknown = await this.#copySchemas(listed, found);
     if (unknown.length > 0) return rejected(topic, unknown, false);
     await this.#copyShape(listed, found);
     const { groups, obstacles } = await moveGroups(this.#sides, listed, reading);
@@ -129,7 +129,7 @@ export class PromotionRound {
     const reading = this.#baseline.groups;
     const unsettled = groupObstacles(topic, [reading, reading], this.#options);
     if (unsettled.length > 0) return rejected(topic, unsettled, false);
-    const unknown = await this.#copySchemas(listed);
+    const unknown = await this.#copySchemas(listed, succeeded(result));
     if (unknown.length > 0) return rejected(topic, unknown, false);
     const { groups, obstacles } = await compareGroups(this.#sides, listed, reading);
     if (obstacles.length > 0 && !this.#options.allowsActiveGroups)
@@ -138,9 +138,9 @@ export class PromotionRound {
   }
 
   /** After a promotion, a subject's compatibility level belongs to the destination. */
-  async #copySchemas(listed: MirroredTopic): Promise<string[]> {
+  async #copySchemas(listed: MirroredTopic, found: SourceTopic): Promise<string[]> {
     const copiesLevels = !isPromoted(listed);
-    return (await this.#schemas?.copyFinally(listed.topic, { copiesLevels })) ?? [];
+    return (await this.#schemas?.copyFinally(this.#clusterId, found, { copiesLevels })) ?? [];
   }
 
   /** Reads the groups once, after the source has been quiet. */

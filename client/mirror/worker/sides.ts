@@ -1,5 +1,5 @@
 /** The two clusters of a mirror, and how their topics compare. */
-import { isMirrored, isSameSource } from '../../../base/cluster/mirrors.ts';
+import { isMirrored, isSameSource, isWalrusCluster } from '../../../base/cluster/mirrors.ts';
 import { within } from '../../../base/scheduling/within.ts';
 import { WalrusError } from '../../../base/errors.ts';
 import type { TopicSettingChanges } from '../../../base/configs/topicSettings.ts';
@@ -18,8 +18,20 @@ const ENDS_WAIT_MS = 4000;
 
 export interface SourceRegistry {
   readonly registry: RegistryClient;
-  /** Whether it is an obstacle that the destination's registry is off. */
-  readonly isRequired: boolean;
+  /**
+   * - flag: it is an obstacle that the destination's registry is off.
+   * - properties: the schemas then stay where they are.
+   * - source: nothing names a registry, so it is the one that a Walrus source may have.
+   */
+  readonly origin: 'flag' | 'properties' | 'source';
+}
+
+/** Whether the source has this registry. A Kafka broker is not asked. */
+export async function isOffered(
+  { registry, origin }: SourceRegistry,
+  clusterId: string,
+): Promise<boolean> {
+  return origin !== 'source' || (isWalrusCluster(clusterId) && (await registry.isOn()));
 }
 
 export interface Sides {
@@ -27,7 +39,7 @@ export interface Sides {
   readonly source: SourceClient;
   readonly destination: Destination;
   readonly selection: Selection;
-  /** Absent if schemas are not copied. */
+  /** Absent if the user has said that schemas are not copied. */
   readonly schemas?: SourceRegistry | undefined;
 }
 

@@ -185,7 +185,7 @@ export class MirrorWorker {
   async #copySchemas(schemas: SchemaMirror, catalog: TopicCatalog): Promise<void> {
     const topics = catalog.mirroring.map(({ listed }) => listed.topic);
     if (topics.length === 0) return;
-    const isOn = await schemas.follow(topics);
+    const isOn = await schemas.follow(catalog.clusterId, topics);
     const reason = isOn ? null : "the destination's setting schemaRegistry is off";
     this.#notices.warn("Schemas stay in the source's registry", {}, reason);
     for (const topic of topics)

@@ -2,6 +2,8 @@ import { beforeEach, describe, expect, test } from '@jest/globals';
 import { encodeUtf8 } from '../../../base/binary/bytes.ts';
 import { SCHEMA_BYTES_MAX } from '../../../base/schemas/limits.ts';
 import { APIS } from '../../../protocol/client/apis.ts';
+import type { SchemaVersion } from '../../../base/schemas/types.ts';
+import { FIRST_DRAWN_ID, MARGIN_IDS } from '../../state/schemas/idRanges.ts';
 import { MONEY, PRICED, RegistryCluster, avro } from '../../testing/registryCluster.ts';
 import { REGISTRY_BODY_BYTES_MAX } from './registryApi.ts';
 
@@ -225,7 +227,9 @@ describe('importing', () => {
     expect(await node.get(`GET ${VERSIONS}/latest`)).toMatchObject(VERSION);
     expect(await node.register('twin', avro('id'))).toBe(41);
     expect(await node.code('POST /subjects/new/versions', invalidDefault)).toBe(42201);
-    expect(await node.get(`POST ${VERSIONS}`, avro('id?'))).toMatchObject({ id: 42, version: 4 });
+    const added = (await node.get(`POST ${VERSIONS}`, avro('id?'))) as SchemaVersion;
+    expect(added.version).toBe(4);
+    expect(added.id).toBeGreaterThanOrEqual(FIRST_DRAWN_ID);
   });
 
   test.each([
@@ -240,10 +244,14 @@ describe('importing', () => {
     });
   });
 
-  test('reserves a million ids, and never lowers the counter', async () => {
-    expect(await node.get('POST /walrus/ids', { throughId: 40 })).toEqual({ nextId: 2_000_000 });
-    expect(await node.register('orders-value', avro('id'))).toBe(2_000_000);
-    expect(await node.get('POST /walrus/ids', { throughId: 0 })).toEqual({ nextId: 2_000_001 });
+  test("moves new ids away from another registry's, once", async () => {
+    const reserve = async (throughId: number): Promise<number> =>
+      ((await node.get('POST /walrus/ids', { throughId })) as { nextId: number }).nextId;
+    const first = await reserve(40);
+    expect(first).toBeGreaterThanOrEqual(FIRST_DRAWN_ID);
+    expect(await node.register('orders-value', avro('id'))).toBe(first);
+    expect([await reserve(41), await reserve(first)]).toEqual([first + 1, first + 1]);
+    expect(Math.abs((await reserve(first + 5)) - first)).toBeGreaterThan(MARGIN_IDS);
   });
 
   test('IMPORT mode takes only schemas with ids, and READONLY none', async () => {
@@ -258,6 +266,6 @@ describe('importing', () => {
     expect(await node.code(`POST ${VERSIONS}`, avro('id?'))).toBe(42205);
     expect(await node.code('DELETE /subjects/orders-value')).toBe(42205);
     await node.get('PUT /mode/orders-value', { mode: 'READWRITE' });
-    expect(await node.register('orders-value', avro('id?'))).toBe(10);
+    expect(await node.register('orders-value', avro('id?'))).toBeGreaterThan(MARGIN_IDS);
   });
 });

@@ -1,5 +1,6 @@
 /** The routes for schemas, subjects and versions. */
 import { SCHEMA_ID_MAX } from '../../../base/schemas/limits.ts';
+import { topicOfSubject } from '../../../base/schemas/subjects.ts';
 import { SCHEMA_TYPES } from '../../../base/schemas/types.ts';
 import type { SchemaVersion } from '../../../base/schemas/types.ts';
 import type { IdentifiedSchema } from '../../services/schemas/storedSchemas.ts';
@@ -113,7 +114,9 @@ function getSchema(
   { schemas, principal, query }: RegistryCall,
   name: number | string,
 ): Promise<IdentifiedSchema> {
-  return schemas.schema(principal, name, readOptions(query));
+  // Confluent's deserializers name the subject of the record's topic.
+  const topic = topicOfSubject(query.get('subject') ?? '');
+  return schemas.schema(principal, name, { ...readOptions(query), topic });
 }
 
 function getVersion(

@@ -97,7 +97,9 @@ export class RegistryBackend {
   }
 
   /** @throws {WalrusError} As `findProblem` and `MetadataService.propose`. */
-  async propose(command: CommandOf<'AlterSubject' | 'ReserveSchemaIds'>): Promise<ApplyValue> {
+  async propose(
+    command: CommandOf<'AlterSubject' | 'MoveSchemaIds' | 'ReserveSchemaIds'>,
+  ): Promise<ApplyValue> {
     const problem = command.type === 'AlterSubject' ? findProblem(this.metadata, command) : null;
     if (problem !== null) throw problem;
     const result = await this.#context.parts.metadata.propose(command);

@@ -6,8 +6,7 @@ import type { Access } from '../../../base/access/access.ts';
 import { assert } from '../../../base/assert.ts';
 import { isMirrored } from '../../../base/cluster/mirrors.ts';
 import { registryError } from '../../../base/schemas/errors.ts';
-import { SCHEMA_ID_MAX, SKIPPED_SCHEMA_IDS } from '../../../base/schemas/limits.ts';
-import { topicOfSubject } from '../../../base/schemas/subjects.ts';
+import { topicOfSubject, topicUsing } from '../../../base/schemas/subjects.ts';
 import type {
   CompatibilityLevel,
   RegistryMode,
@@ -22,6 +21,7 @@ import type { Principal, RequestName } from '../../security/principal.ts';
 import type { ApplyValue } from '../../state/applyResult.ts';
 import { selectDeleted } from '../../state/schemas/checks.ts';
 import type { SubjectChange } from '../../state/schemas/fields.ts';
+import { mustDrawIds, planMove } from '../../state/schemas/idRanges.ts';
 import { GLOBAL } from '../../state/schemas/schemaTable.ts';
 import type { Schemas } from '../../state/schemas/schemaTable.ts';
 import { Service } from '../service.ts';
@@ -89,6 +89,7 @@ export class SchemaChangeService extends Service {
         'Incompatible',
         `Schema being registered is incompatible with an earlier schema of ${showSubject(subject)}, whose level is ${level}. ${problems.join('. ')}`,
       );
+    if (mustDrawIds(registry.metadata)) await this.#moveIdsAwayFrom(0);
     const { content, readAt } = candidate;
     const stored = await this.#propose(principal, subject, { type: 'Register', content }, readAt);
     assert(stored.type === 'SchemaVersion', 'A registration returns its version');
@@ -109,6 +110,18 @@ export class SchemaChangeService extends Service {
         'NotPermitted',
         `Cannot register a schema without an id: ${showSubject(subject)} is in IMPORT mode`,
       );
+  }
+
+  /** IMPORT mode is the way out of a conflict with the source's versions. */
+  #checkDeletable(subject: string): void {
+    const { table, metadata } = this.#registry;
+    const topic = metadata.topics.get(topicUsing(subject) ?? '');
+    if (isMirrored(topic?.mirror) && table.modeOf(subject) !== 'IMPORT')
+      throw registryError(
+        'NotPermitted',
+        `Cannot delete from ${showSubject(subject)}: its topic is a mirror; delete at the source, promote the mirror, or put the subject into IMPORT mode`,
+      );
+    this.#checkWritable(subject);
   }
 
   #checkWritable(subject: string): void {
@@ -151,30 +164,31 @@ export class SchemaChangeService extends Service {
         isDeleted,
         content: { ...candidate.content, guid },
       } as const;
-      await audited(
-        () => this.#propose(principal, subject, change, candidate.readAt),
-        `${showSubject(subject)} version ${version} id ${id}`,
-      );
+      const store = async (): Promise<void> => {
+        await this.#moveIdsAwayFrom(id);
+        await this.#propose(principal, subject, change, candidate.readAt);
+      };
+      await audited(store, `${showSubject(subject)} version ${version} id ${id}`);
       return { id, version, isChanged: true };
     });
   }
 
   /**
-   * Moves the ids of new schemas far above those of another registry, which may assign more.
+   * Keeps the ids of new schemas far from those of another registry, which may assign more.
    * @returns the next id.
    */
   async reserveIds(principal: Principal, throughId: number): Promise<number> {
     const registry = this.#registry;
     const audited = this.#authorizeImport(principal);
-    // A round number, so that a source that keeps growing seldom moves it.
-    const round = (Math.ceil(throughId / SKIPPED_SCHEMA_IDS) + 1) * SKIPPED_SCHEMA_IDS;
-    const nextId = Math.min(round, SCHEMA_ID_MAX);
-    if (registry.table.nextId < nextId)
-      await audited(
-        () => registry.propose({ type: 'ReserveSchemaIds', nextId }),
-        `schema ids below ${nextId}`,
-      );
+    const move = (): Promise<void> => this.#moveIdsAwayFrom(throughId);
+    if (planMove(registry.metadata, throughId) !== null)
+      await audited(() => registry.change(GLOBAL, move), `schema ids near ${throughId}`);
     return registry.table.nextId;
+  }
+
+  async #moveIdsAwayFrom(foreignId: number): Promise<void> {
+    const command = planMove(this.#registry.metadata, foreignId);
+    if (command !== null) await this.#registry.propose(command);
   }
 
   /**
@@ -191,7 +205,7 @@ export class SchemaChangeService extends Service {
     const audited = this.#authorize(principal, 'DeleteSchemas', onSubject('Delete', subject));
     const attempt = async (): Promise<number[]> => {
       const { table } = registry;
-      this.#checkWritable(subject);
+      this.#checkDeletable(subject);
       const filter = { deleted: isPermanent ? 'include' : 'exclude' } as const;
       const version =
         selector === 'latest' ? pickVersion(table, subject, selector, filter).version : selector;

@@ -16,6 +16,7 @@ import { KIB, MIB, sizeText } from '../../../base/units.ts';
 import type { Principal } from '../../security/principal.ts';
 import { notFound } from '../../state/schemas/checks.ts';
 import type { StoredSchema, StoredVersion, Subject } from '../../state/schemas/fields.ts';
+import { isOtherClustersId } from '../../state/schemas/idRanges.ts';
 import { GLOBAL } from '../../state/schemas/schemaTable.ts';
 import type { Schemas } from '../../state/schemas/schemaTable.ts';
 import { Service } from '../service.ts';
@@ -99,13 +100,26 @@ export class SchemaService extends Service {
     return await this.#describeVersion(principal, subject, found, options);
   }
 
-  /** @param name - An id or a GUID. Soft-deleted schemas resolve too. */
+  /**
+   * @param name - An id or a GUID. Soft-deleted schemas resolve too.
+   * @param options - `topic` is that of the record, if it is known.
+   */
   async schema(
     principal: Principal,
     name: number | string,
-    options: ReadOptions = {},
+    options: ReadOptions & { readonly topic?: string | null } = {},
   ): Promise<IdentifiedSchema> {
-    return await this.#describe(principal, await this.#findSchema(principal, name), options);
+    const { registry } = this.backend;
+    const found = await this.#findSchema(principal, name);
+    const isOthers = (): boolean =>
+      typeof name === 'number' && isOtherClustersId(registry.metadata, options.topic ?? '', name);
+    if (isOthers()) await registry.catchUp();
+    if (isOthers())
+      throw registryError(
+        'SchemaNotFound',
+        `Schema ${name} not found: topic ${options.topic} comes from another cluster, and here this id belongs to other topics`,
+      );
+    return await this.#describe(principal, found, options);
   }
 
   /**

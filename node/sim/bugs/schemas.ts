@@ -41,7 +41,7 @@ export const SCHEMA_BUGS: readonly PlantedBug[] = [
     changes: [
       {
         file: 'node/state/schemas/alterSubject.ts',
-        find: '?? schemas.nextId',
+        find: '?? schemas.findFreeId()',
         replace: '?? Math.max(0, ...schemas.schemas.keys()) + 1',
       },
     ],
@@ -55,7 +55,7 @@ export const SCHEMA_BUGS: readonly PlantedBug[] = [
     changes: [
       {
         file: 'node/rescue/rewrite.ts',
-        find: 'skipSchemaIds(state.schemas.nextId, skipped, tokenPrefix)',
+        find: 'drawNextId(state.schemas, tokenPrefix)',
         replace: 'state.schemas.nextId',
       },
     ],

@@ -4,6 +4,7 @@ import { loadBackup } from '../../restore/backupSource.ts';
 import type { RestoreSource } from '../../restore/backupSource.ts';
 import { previewRestore } from '../../restore/restore.ts';
 import { partitionRecord } from '../../state/queries.ts';
+import { MARGIN_IDS } from '../../state/schemas/idRanges.ts';
 import type { Schemas } from '../../state/schemas/schemaTable.ts';
 import { ACCOUNTS, Books } from '../bank/books.ts';
 import type { Entry, Write } from '../bank/books.ts';
@@ -102,7 +103,7 @@ export class RestoredCluster {
   /** No id of the original gets another meaning, and without faults, none is lost. */
   checkSchemas(original: Schemas): void {
     const { schemas, nextId } = newestMetadata(this.#world.cluster).schemas;
-    if (nextId < original.nextId)
+    if (Math.abs(nextId - original.nextId) < MARGIN_IDS / 2)
       throw new Violation('SchemaIdUnique', `a restored cluster would assign id ${nextId} again`);
     for (const { id, fingerprint } of original.schemas.values()) {
       const restored = schemas.get(id);

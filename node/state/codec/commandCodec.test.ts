@@ -99,6 +99,7 @@ describe('encodeCommand() and decodeCommand()', () => {
       AlterSubject: 170,
       ReserveSchemaIds: 171,
       EndSession: 195,
+      MoveSchemaIds: 196,
       RestoreReplicas: 60,
       StopAwaiting: 61,
       StartShares: 75,

@@ -123,6 +123,7 @@ export const COMMAND_NUMBERS = {
   AlterSubject: 170,
   ReserveSchemaIds: 171,
   EndSession: 195,
+  MoveSchemaIds: 196,
 } as const satisfies Record<CommandType, number>;
 
 const TYPES_BY_NUMBER: ReadonlyMap<number, CommandType> = new Map(

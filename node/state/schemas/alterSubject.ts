@@ -1,5 +1,6 @@
-/** AlterSubject and ReserveSchemaIds. */
+/** AlterSubject, MoveSchemaIds and ReserveSchemaIds. */
 import { assertNever } from '../../../base/assert.ts';
+import { supports } from '../../../base/cluster/features.ts';
 import { SCHEMA_ID_MAX } from '../../../base/schemas/limits.ts';
 import type { ApplyResult } from '../applyResult.ts';
 import type { CommandOf } from '../commands.ts';
@@ -7,7 +8,6 @@ import type { MutableMetadata } from '../mutableMetadata.ts';
 import { accept, done, refuse } from '../result.ts';
 import { findProblem, selectDeleted } from './checks.ts';
 import type { StoredVersion, Subject, SubjectChange } from './fields.ts';
-import type { SchemaTable } from './schemaTable.ts';
 
 /** For a change that stores a version, the result has its number and id. */
 export function alterSubject(
@@ -23,7 +23,7 @@ export function alterSubject(
   switch (change.type) {
     case 'Register':
     case 'Import':
-      return storeVersion(schemas, subject, change, owner);
+      return storeVersion(state, subject, change, owner);
     case 'Delete':
       schemas.putSubject(afterDeletion(subject, change));
       return done();
@@ -39,22 +39,27 @@ export function alterSubject(
 }
 
 function storeVersion(
-  schemas: SchemaTable,
+  state: MutableMetadata,
   subject: Subject,
   change: Extract<SubjectChange, { readonly type: 'Register' | 'Import' }>,
   owner: string,
 ): ApplyResult {
+  const { schemas } = state;
   const { content } = change;
   const stored: StoredVersion =
     change.type === 'Import'
       ? { version: change.version, id: change.id, isDeleted: change.isDeleted }
       : {
           version: (subject.versions.at(-1)?.version ?? 0) + 1,
-          id: schemas.findByFingerprint(content.fingerprint)?.id ?? schemas.nextId,
+          id: schemas.findByFingerprint(content.fingerprint)?.id ?? schemas.findFreeId(),
           isDeleted: false,
         };
   const { id, version } = stored;
-  if (!schemas.schemas.has(id)) schemas.addSchema({ id, owner, ...content });
+  if (!schemas.schemas.has(id)) {
+    schemas.addSchema({ id, owner, ...content });
+    const staysInRange = change.type === 'Import' && supports(state, 'schemaIdRanges');
+    if (!staysInRange) schemas.nextId = Math.max(schemas.nextId, id + 1);
+  }
   const others = subject.versions.filter((each) => each.version !== version);
   schemas.putSubject({
     ...subject,
@@ -78,7 +83,19 @@ function afterDeletion(
   return { ...subject, versions, ...(hasLostLast && { compatibility: null, mode: null }) };
 }
 
-/** The counter never falls. */
+export function moveSchemaIds(
+  { schemas }: MutableMetadata,
+  { fromId, nextId }: CommandOf<'MoveSchemaIds'>,
+): ApplyResult {
+  if (nextId < 1 || nextId > SCHEMA_ID_MAX)
+    return refuse('LIMIT_REACHED', `Schema ids are 1 to ${SCHEMA_ID_MAX}`);
+  // A repeated command would assign the ids of deleted schemas again.
+  if (fromId !== schemas.nextId) return refuse('CONFLICT', 'The next schema id has changed');
+  schemas.nextId = nextId;
+  return done();
+}
+
+/** Below feature level 10, every id is below the next one, which never falls. */
 export function reserveSchemaIds(
   { schemas }: MutableMetadata,
   { nextId }: CommandOf<'ReserveSchemaIds'>,

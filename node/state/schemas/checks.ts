@@ -58,7 +58,7 @@ function checkVersion(
     );
   if (change.type === 'Import') return checkImport(schemas, subject, change);
   const lastVersion = schemas.versionsOf(subject).at(-1)?.version ?? 0;
-  if (Math.max(schemas.nextId, lastVersion + 1) <= SCHEMA_ID_MAX) return null;
+  if (Math.max(schemas.findFreeId(), lastVersion + 1) <= SCHEMA_ID_MAX) return null;
   return new WalrusError('LIMIT_REACHED', `Ids and versions end at ${SCHEMA_ID_MAX}`);
 }
 

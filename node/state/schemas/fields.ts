@@ -77,4 +77,5 @@ export type SubjectChange = ValueOf<typeof CHANGE>;
 export const SCHEMA_COMMAND_FIELDS = {
   AlterSubject: struct({ subject: text, owner: text, readAt: LOG_INDEX, change: CHANGE }),
   ReserveSchemaIds: struct({ nextId: u32 }),
+  MoveSchemaIds: struct({ fromId: u32, nextId: u32 }),
 };

@@ -1,22 +1,24 @@
 /** Brings the schemas of a backup into a registry that may have changed since. */
 import { assertDefined } from '../../../base/assert.ts';
-import { topicSubjects } from '../../../base/schemas/subjects.ts';
+import { ANY_TOPIC, topicUsing } from '../../../base/schemas/subjects.ts';
 import type { CommandOf } from '../commands.ts';
 import type { Metadata } from '../types.ts';
 import type { StoredVersion } from './fields.ts';
 import type { Schemas } from './schemaTable.ts';
 
-/** A subject of the backup, and the name that it gets. */
-type Renaming = readonly [from: string, to: string];
+/** A subject of the backup, the name that it gets, and whether only its ids must return. */
+type Renaming = readonly [from: string, to: string, isShared?: boolean];
 
-/** The subjects of a restored topic. */
-export function renameTopicSubjects(source: string, name: string): Renaming[] {
-  const [fromKey, fromValue] = topicSubjects(source);
-  const [toKey, toValue] = topicSubjects(name);
-  return [
-    [fromKey, toKey],
-    [fromValue, toValue],
-  ];
+/**
+ * The subjects of a restored topic. Nothing tells which record names it has used, so all return,
+ * but they bring back no visible version that was deleted.
+ */
+export function renameTopicSubjects(backup: Schemas, source: string, name: string): Renaming[] {
+  return [...backup.subjects.keys()].sort().flatMap((subject): Renaming[] => {
+    const topic = topicUsing(subject);
+    if (topic === source) return [[subject, name + subject.slice(source.length)]];
+    return topic === ANY_TOPIC ? [[subject, subject, true]] : [];
+  });
 }
 
 /**
@@ -31,8 +33,10 @@ export function* planRestoration(
   current: Metadata,
   subjects: Iterable<Renaming>,
 ): Generator<CommandOf<'AlterSubject'>> {
-  for (const [from, to] of subjects) {
-    const isHidden = isReused(backup, current, [from, to]);
+  // A shared subject that a topic's schema references returns first, and so stays visible.
+  const ordered = [...subjects].sort(([, , a = false], [, , b = false]) => Number(a) - Number(b));
+  for (const [from, to, isShared = false] of ordered) {
+    const isHidden = isShared || isReused(backup, current, [from, to]);
     for (const version of backup.versionsOf(from)) {
       const isDeleted = version.isDeleted || isHidden;
       yield* restoreVersion(backup, current, to, { ...version, isDeleted });

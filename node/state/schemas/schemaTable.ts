@@ -1,7 +1,6 @@
 /**
  * The schemas and subjects, with their indexes. Records are replaced, never changed.
  *
- * - Every id is below `nextId`, which never falls.
  * - A schema exists exactly as long as a version, which may be soft-deleted, has its id.
  * - Every reference names a version that exists.
  */
@@ -40,6 +39,7 @@ export function subjectBytes({ name, versions }: Pick<Subject, 'name' | 'version
 }
 
 export class SchemaTable {
+  /** Where new ids continue. Imported ones can be on both sides of it. */
   nextId = 1;
   readonly #schemas = new Map<number, StoredSchema>();
   readonly #subjects = new Map<string, Subject>();
@@ -78,6 +78,13 @@ export class SchemaTable {
 
   findVersion({ subject, version }: VersionName): StoredVersion | undefined {
     return this.versionsOf(subject).findLast((each) => each.version === version);
+  }
+
+  /** The id that a new schema gets. */
+  findFreeId(): number {
+    let id = this.nextId;
+    while (this.#schemas.has(id)) id += 1;
+    return id;
   }
 
   /** An import can bring one schema under several ids. This returns the lowest. */
@@ -120,7 +127,6 @@ export class SchemaTable {
     const { id, fingerprint, guid, references, owner } = schema;
     assert(!this.#schemas.has(id), 'An id never names two schemas');
     this.#schemas.set(id, schema);
-    this.nextId = Math.max(this.nextId, id + 1);
     this.#idsByFingerprint.add(fingerprint, id);
     this.#idsByGuid.add(guid, id);
     for (const reference of references) this.#referrers.add(versionKey(reference), id);

@@ -439,6 +439,7 @@ const BY_TYPE: { readonly [T in CommandType]: fc.Arbitrary<Command> } = {
     change: aSubjectChange,
   }),
   ReserveSchemaIds: fc.record({ ...typed('ReserveSchemaIds'), nextId: u32 }),
+  MoveSchemaIds: fc.record({ ...typed('MoveSchemaIds'), fromId: u32, nextId: u32 }),
   SetZone: fc.record({ ...typed('SetZone'), nodeId: aNode, zone: text }),
   DeclarePolicies: fc.record({
     ...typed('DeclarePolicies'),

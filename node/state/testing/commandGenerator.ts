@@ -566,6 +566,14 @@ const MAKERS: {
     1,
     ({ random }) => ({ type: 'ReserveSchemaIds', nextId: between(random, 1, 9) }),
   ],
+  MoveSchemaIds: [
+    1,
+    ({ random, state }) => ({
+      type: 'MoveSchemaIds',
+      fromId: state.schemas.nextId + between(random, 0, 1),
+      nextId: between(random, 1, 9),
+    }),
+  ],
   SetZone: [
     1,
     ({ random }) => ({ type: 'SetZone', nodeId: nodeId(between(random, 1, NODES)), zone: 'z' }),

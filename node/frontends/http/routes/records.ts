@@ -125,7 +125,8 @@ export const RECORD_ROUTES = {
         const message = 'This node has no schema registry: set schemaRegistry or schemaRegistryUrl';
         throw new WalrusError('INVALID_CONFIG', message);
       }
-      return await withReferences(await schemas.schema(principal, id), ({ subject, version }) =>
+      const found = await schemas.schema(principal, id, { topic });
+      return await withReferences(found, ({ subject, version }) =>
         schemas.version(principal, subject, version, { deleted: 'include' }),
       );
     },
