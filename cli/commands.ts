@@ -91,7 +91,7 @@ export const COMMANDS: readonly CommandEntry[] = entriesOf({
     },
     'schema check': {
       summary: 'Checks whether a schema file is compatible with a subject.',
-      load: async () => (await import('./commands/schema.ts')).schemaCheck,
+      load: async () => (await import('./commands/schemaCheck.ts')).schemaCheck,
     },
     'schema config': {
       summary: 'Shows or sets a compatibility level.',

@@ -183,6 +183,28 @@ scenario('a record that is being deserialized is neither committed nor lost', as
   expect(await taken).toEqual(['1000', '3']);
 });
 
+scenario(
+  "an outage of a deserializer's registry is retried, and is not MALFORMED",
+  async (client) => {
+    const topic = await node.topic(client, ['a', 'b']);
+    const refused = new TypeError('fetch failed', { cause: { code: 'ECONNREFUSED' } });
+    const failures = [refused, Object.assign(new Error('busy'), { status: 503 })];
+    const deserialize = (bytes: Buffer): Promise<string> => {
+      const failure = failures.shift() ?? (bytes.toString() === 'b' ? refused : null);
+      return failure === null ? Promise.resolve(bytes.toString()) : Promise.reject(failure);
+    };
+    const consumer = await client.consumer({ topic, valueDeserializer: { deserialize } });
+    const values: unknown[] = [];
+    const loop = async (): Promise<void> => {
+      for await (const { value } of consumer) values.push(value);
+    };
+    const lasting = { code: 'CONNECTION_FAILED', details: { offset: 1 }, cause: refused };
+    await expect(loop()).rejects.toMatchObject(lasting);
+    expect(values).toEqual(['a']);
+    expect(consumer.positions).toEqual([{ partition: 0, offset: 1 }]);
+  },
+);
+
 scenario('closing and a signal end a loop whose deserializer hangs', async (client) => {
   const topic = await node.topic(client, ['never']);
   const controller = new AbortController();

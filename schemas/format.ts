@@ -2,7 +2,7 @@
  * What the registry needs from a schema language. A format is pure and synchronous. It never
  * fetches anything, and never runs a part of a schema as code.
  */
-import type { SchemaType } from '../base/schemas/types.ts';
+import type { CompatibilityPolicy, SchemaType } from '../base/schemas/types.ts';
 
 /** A referenced schema, as `ParsedSchema.text` has it. */
 export interface NamedSchema {
@@ -29,6 +29,10 @@ export interface ParsedSchema {
    * such as a default. It excludes the references' content. Stored fingerprints freeze it.
    */
   readonly canonicalForm: string;
+  /** Options that no import declares, which the canonical form lacks. */
+  readonly undeclared?: string;
+  /** The indexes of messages, where the canonical form does not tell them. */
+  readonly indexes?: string;
 }
 
 /** Why a reader cannot read what a writer wrote. */
@@ -48,11 +52,12 @@ export interface SchemaFormat<Parsed extends ParsedSchema = ParsedSchema> {
   readonly type: SchemaType;
   /** @throws {WalrusError} INVALID_SCHEMA, which names the place and the cause. */
   parse(source: SchemaSource): Parsed;
-  /** Returns at most INCOMPATIBILITY_COUNT_MAX. */
+  /** Returns at most INCOMPATIBILITY_COUNT_MAX. @param policy - Only JSON Schema has a choice. */
   findIncompatibilities(
     newSchema: Parsed,
     oldSchema: Parsed,
     direction: Direction,
+    policy?: CompatibilityPolicy,
   ): Incompatibility[];
   /** Returns what `format=serialized` serves, if that differs from the text. */
   serialize?(schema: Parsed): string;

@@ -7,6 +7,7 @@ import type {
   SchemaText,
   Submission,
 } from '../base/schemas/engine.ts';
+import { CONTENT_DIGIT_COUNT } from '../base/schemas/engine.ts';
 import { registryError } from '../base/schemas/errors.ts';
 import { REFERENCED_BYTES_MAX, SCHEMA_BYTES_MAX } from '../base/schemas/limits.ts';
 import type { SchemaMetadata, SchemaType } from '../base/schemas/types.ts';
@@ -37,15 +38,26 @@ function analyze(tools: JobTools, submission: Submission): ReturnType<SchemaJobs
   const { format, schema, metadata, isLenient } = submission;
   checkSize({ schema, ...(metadata && { metadata }) });
   const references = unpackClosure(tools, submission);
-  const { text, canonicalForm } = tools.formats[format].parse({
+  const {
+    text,
+    canonicalForm,
+    undeclared = '',
+    indexes = '',
+  } = tools.formats[format].parse({
     text: schema,
     references,
     isLenient,
   });
   const stored: SchemaText = { schema: text, ...(metadata && { metadata }) };
   checkSize(stored);
+  const firstFingerprint = computeFingerprint(tools, submission, canonicalForm);
+  const content =
+    undeclared === '' ? firstFingerprint : hashOf(tools, firstFingerprint + undeclared);
+  const rest = indexes === '' ? content : hashOf(tools, content + indexes);
   return {
-    fingerprint: computeFingerprint(tools, submission, canonicalForm),
+    fingerprint: content.slice(0, CONTENT_DIGIT_COUNT) + rest.slice(CONTENT_DIGIT_COUNT),
+    firstFingerprint,
+    isPrinted: text !== schema,
     packed: tools.deflate(encodeUtf8(JSON.stringify(stored))),
   };
 }
@@ -61,7 +73,7 @@ function checkSize({ schema, metadata }: SchemaText): void {
 
 /** Stored fingerprints freeze this layout. Clients list references and keys in any order. */
 function computeFingerprint(
-  { sha256 }: JobTools,
+  tools: JobTools,
   { format, references, metadata = {} }: Submission,
   canonicalForm: string,
 ): string {
@@ -69,7 +81,11 @@ function computeFingerprint(
     JSON.stringify([name, subject, version, fingerprint]),
   );
   const identity = JSON.stringify([format, canonicalForm, used.sort(), listMetadata(metadata)]);
-  return toHex(sha256(encodeUtf8(identity)).subarray(0, FINGERPRINT_BYTES));
+  return hashOf(tools, identity);
+}
+
+function hashOf({ sha256 }: JobTools, text: string): string {
+  return toHex(sha256(encodeUtf8(text)).subarray(0, FINGERPRINT_BYTES));
 }
 
 function listMetadata({ tags = {}, properties = {}, sensitive = [] }: SchemaMetadata): string[] {
@@ -82,7 +98,8 @@ function listMetadata({ tags = {}, properties = {}, sensitive = [] }: SchemaMeta
     .sort();
 }
 
-function compare(tools: JobTools, { candidate, earlier, directions }: Comparison): string[] {
+function compare(tools: JobTools, comparison: Comparison): string[] {
+  const { candidate, earlier, directions, policy } = comparison;
   const format = tools.formats[candidate.format];
   const parsed = parseStored(tools, candidate);
   for (const old of earlier) {
@@ -97,7 +114,7 @@ function compare(tools: JobTools, { candidate, earlier, directions }: Comparison
           ? `The new schema cannot read records of version ${old.version}`
           : `Version ${old.version} cannot read records of the new schema`;
       return format
-        .findIncompatibilities(parsed, oldParsed, direction)
+        .findIncompatibilities(parsed, oldParsed, direction, policy)
         .map(
           ({ path, problem, remedy }) => `${failure}, at ${path}: ${problem}. To fix it, ${remedy}`,
         );
@@ -117,8 +134,8 @@ function parseStored(tools: JobTools, stored: PackedSchema): ParsedSchema {
 
 function unpackClosure(tools: JobTools, { closure }: Pick<PackedSchema, 'closure'>): NamedSchema[] {
   let length = 0;
-  return closure.map(({ name, packed }) => {
-    const text = unpackText(tools, packed);
+  return closure.map(({ name, ...content }) => {
+    const text = 'text' in content ? content.text : unpackText(tools, content.packed);
     length += text.length;
     if (length <= REFERENCED_BYTES_MAX) return { name, text };
     const limit = sizeText(REFERENCED_BYTES_MAX);

@@ -139,6 +139,8 @@ export const FEATURES = {
   explicitAnonymousAcls: 10,
   /** New schema ids continue at a random place, which an imported id does not move. */
   schemaIdRanges: 10,
+  /** Fingerprints of version 2, and a subject's compatibility policy. */
+  preciseSchemas: 10,
 } as const;
 
 export type Feature = keyof typeof FEATURES;

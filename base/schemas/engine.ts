@@ -1,5 +1,5 @@
 /** The work on schemas that needs a parser. A node does it in a thread (ADR 0540). */
-import type { SchemaMetadata, SchemaReference, SchemaType } from './types.ts';
+import type { CompatibilityPolicy, SchemaMetadata, SchemaReference, SchemaType } from './types.ts';
 
 /** What is stored of a schema in compressed form. */
 export interface SchemaText {
@@ -7,10 +7,10 @@ export interface SchemaText {
   readonly metadata?: SchemaMetadata;
 }
 
-export interface PackedReference {
-  readonly name: string;
-  readonly packed: Uint8Array;
-}
+/** A stored schema, or the text of one that a check treats as stored. */
+export type PackedReference = { readonly name: string } & (
+  { readonly packed: Uint8Array } | { readonly text: string }
+);
 
 export interface PackedSchema {
   readonly format: SchemaType;
@@ -30,12 +30,25 @@ export interface Comparison {
   /** The newest first. */
   readonly earlier: readonly (PackedSchema & { readonly version: number })[];
   readonly directions: readonly ('backward' | 'forward')[];
+  readonly policy: CompatibilityPolicy;
+}
+
+/** The digits of a fingerprint that the indexes of Protobuf messages do not change. */
+export const CONTENT_DIGIT_COUNT = 24;
+
+/** Each fingerprint has 32 hexadecimal digits. */
+export interface Analysis {
+  readonly fingerprint: string;
+  /** Version 1, which lacks Protobuf's undeclared options and indexes. Most schemas have none. */
+  readonly firstFingerprint: string;
+  /** Whether it was printed from a descriptor. */
+  readonly isPrinted: boolean;
+  readonly packed: Uint8Array;
 }
 
 /** Each throws a WalrusError with INVALID_SCHEMA. */
 export interface SchemaJobs {
-  /** The fingerprint has 32 hexadecimal digits. */
-  analyze(submission: Submission): { readonly fingerprint: string; readonly packed: Uint8Array };
+  analyze(submission: Submission): Analysis;
   /** Returns a sentence for each incompatibility with the newest version that has any. */
   compare(comparison: Comparison): string[];
   serialize(schema: PackedSchema): string;

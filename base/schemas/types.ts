@@ -16,10 +16,20 @@ export type CompatibilityLevel = (typeof COMPATIBILITY_LEVELS)[number];
 export const DEFAULT_COMPATIBILITY: CompatibilityLevel = 'BACKWARD';
 
 /** In IMPORT, new versions must bring their ids. READONLY_OVERRIDE outranks a subject's mode. */
+/** LENIENT assumes that a JSON object has no property that its schema does not declare. */
+export const COMPATIBILITY_POLICIES = ['STRICT', 'LENIENT'] as const;
+export type CompatibilityPolicy = (typeof COMPATIBILITY_POLICIES)[number];
+
 export const REGISTRY_MODES = ['READWRITE', 'READONLY', 'READONLY_OVERRIDE', 'IMPORT'] as const;
 export type RegistryMode = (typeof REGISTRY_MODES)[number];
 
 /** Another registered schema that a schema uses. */
+/** A schema that another one uses under this name, and that need not be registered. */
+export interface NamedText {
+  readonly name: string;
+  readonly text: string;
+}
+
 export interface SchemaReference {
   /** What the schema calls it: Avro's full name, Protobuf's import path, or a `$ref`. */
   readonly name: string;

@@ -1,11 +1,14 @@
 /**
- * `walrus schema list|show|register|check|config`. Exit codes: 2 for an invalid schema, 3 for an
+ * `walrus schema list|show|register|config`. Exit codes: 2 for an invalid schema, 3 for an
  * unknown subject, version or id, 5 for an incompatible schema. With `--json`, `list` prints
  * `[{subject, version, id, schemaType, deleted}]`, `show` the registry's response, `register`
- * `{subject, version, id, isNew}`, `check` `{subject, isCompatible, isFirst, messages}`, and
- * `config` `{subject, level, isDefault}`.
+ * `{subject, version, id, isNew}`, and `config` `{subject, level, isDefault, policy}`.
  */
-import { COMPATIBILITY_LEVELS, DEFAULT_COMPATIBILITY } from '../../base/schemas/types.ts';
+import {
+  COMPATIBILITY_LEVELS,
+  COMPATIBILITY_POLICIES,
+  DEFAULT_COMPATIBILITY,
+} from '../../base/schemas/types.ts';
 import type { SchemaDefinition } from '../../base/schemas/types.ts';
 import { quoted } from '../../base/text/quoting.ts';
 import { readEverything, readLatest, readSubjects } from '../../client/registry/inventory.ts';
@@ -14,7 +17,6 @@ import type { RegistryClient } from '../../client/registry/registryClient.ts';
 import type { ListedVersion } from '../../client/registry/responses.ts';
 import { argumentOf, integerOf, isGiven, textOf } from '../command.ts';
 import type { CommandBody, CommandContext } from '../command.ts';
-import { EXIT } from '../output/output.ts';
 import { UsageError } from '../parsing/usageError.ts';
 import { REGISTRY_FLAGS, REGISTRY_HINTS, openRegistry } from '../schemas/registryFlags.ts';
 import { SCHEMA_FILE_FLAGS, readSchemaFile } from '../schemas/schemaFile.ts';
@@ -113,7 +115,8 @@ export const schemaRegister: CommandBody = {
   async run(context) {
     const subject = argumentOf(context, 0);
     const registry = await openRegistry(context);
-    const schema = await readSchemaFile(context, registry, 'register');
+    const file = argumentOf(context, 1);
+    const schema = await readSchemaFile(context, registry, { file, action: 'register' });
     const before = await registry.listVersions(subject).catch(nullIfNotFound);
     const id = await registry.register(subject, schema);
     const { version } = await registry.lookUp(subject, schema);
@@ -126,30 +129,6 @@ export const schemaRegister: CommandBody = {
   },
 };
 
-export const schemaCheck: CommandBody = {
-  args: [SUBJECT, FILE],
-  flags: { ...SCHEMA_FILE_FLAGS, ...REGISTRY_FLAGS },
-  hints: REGISTRY_HINTS,
-  notes: [
-    "Changes nothing. Exits with 0 if the schema meets the subject's compatibility level or would be its first version, with 5 if it is incompatible, and with 2 if it is invalid. Any other code means that there is no verdict.",
-  ],
-  async run(context) {
-    const subject = argumentOf(context, 0);
-    const registry = await openRegistry(context);
-    const verdict = await registry.check(
-      subject,
-      await readSchemaFile(context, registry, 'lookUp'),
-    );
-    const { isCompatible, isFirst, messages } = verdict;
-    const name = quoted(subject);
-    const lines = isCompatible
-      ? [isFirst ? `Compatible: ${name} has no version yet` : `Compatible with ${name}`]
-      : [`Incompatible with ${name}:`, ...messages.map((each) => `  ${each}`)];
-    context.output.result({ subject, ...verdict }, lines);
-    return isCompatible ? EXIT.ok : EXIT.incompatible;
-  },
-};
-
 export const schemaConfig: CommandBody = {
   args: [{ ...SUBJECT, description: "default: the registry's own level", isOptional: true }],
   flags: {
@@ -158,6 +137,12 @@ export const schemaConfig: CommandBody = {
       value: 'LEVEL',
       description: "Sets the level. With default, a subject follows the registry's.",
       choices: [...COMPATIBILITY_LEVELS.map((level) => level.toLowerCase()), 'default'],
+    },
+    policy: {
+      kind: 'text',
+      value: 'POLICY',
+      description: 'With lenient, an open JSON object may gain and lose optional properties.',
+      choices: COMPATIBILITY_POLICIES.map((policy) => policy.toLowerCase()),
     },
     ...REGISTRY_FLAGS,
   },
@@ -171,11 +156,17 @@ export const schemaConfig: CommandBody = {
       const level = COMPATIBILITY_LEVELS.find((each) => each === wanted.toUpperCase()) ?? unset;
       await registry.setLevel(subject, level);
     }
-    const own = subject === null ? null : ((await registry.readConfig(subject))?.level ?? null);
-    const level = own ?? (await registry.readConfig(null))?.level ?? DEFAULT_COMPATIBILITY;
-    const isDefault = own === null;
+    const given = textOf(context, 'policy')?.toUpperCase();
+    const wantedPolicy = COMPATIBILITY_POLICIES.find((each) => each === given);
+    if (wantedPolicy !== undefined) await registry.setPolicy(subject, wantedPolicy);
+    const own = subject === null ? null : await registry.readConfig(subject);
+    const global = await registry.readConfig(null);
+    const level = own?.level ?? global?.level ?? DEFAULT_COMPATIBILITY;
+    const policy = own?.policy ?? global?.policy ?? 'STRICT';
+    const isDefault = (own?.level ?? null) === null;
     const text = isDefault ? `${level} (the registry's default)` : level;
-    context.output.result({ subject, level, isDefault }, text);
+    const line = policy === 'STRICT' ? text : `${text}, ${policy}`;
+    context.output.result({ subject, level, isDefault, policy }, line);
     return undefined;
   },
 };

@@ -3,12 +3,17 @@ import fs from 'node:fs';
 import path from 'node:path';
 import { WalrusError } from '../../base/errors.ts';
 import { REFERENCE_COUNT_MAX } from '../../base/schemas/limits.ts';
-import type { SchemaDefinition, SchemaReference, SchemaType } from '../../base/schemas/types.ts';
+import type {
+  NamedText,
+  SchemaDefinition,
+  SchemaReference,
+  SchemaType,
+} from '../../base/schemas/types.ts';
 import { quoted } from '../../base/text/quoting.ts';
 import { STDIN_FD, readUserText, readUserTextSync } from '../../client/io/userFile.ts';
 import { nullIfNotFound } from '../../client/registry/registryClient.ts';
-import type { RegistryClient } from '../../client/registry/registryClient.ts';
-import { argumentOf, textOf } from '../command.ts';
+import type { CheckedSchema, RegistryClient } from '../../client/registry/registryClient.ts';
+import { textOf } from '../command.ts';
 import type { CommandContext, FlagSpec } from '../command.ts';
 import { UsageError } from '../parsing/usageError.ts';
 
@@ -48,17 +53,30 @@ export const SCHEMA_FILE_FLAGS = {
   },
 } as const satisfies Record<string, FlagSpec>;
 
-/** `register` registers imported files. `lookUp` changes nothing, so it needs them registered. */
-type ImportAction = 'register' | 'lookUp';
+/**
+ * What happens to an imported file that is not registered: `register` registers it, `check` returns
+ * its text, and `lookUp` fails, since an outside registry takes no such text.
+ */
+type ImportAction = 'register' | 'check' | 'lookUp';
 
-/** Reads the command's second argument, and SCHEMA_FILE_FLAGS. */
+interface SchemaFile {
+  readonly file: string;
+  readonly action: ImportAction;
+  /** Where imports are, unless a flag says so. Default: the file's directory. */
+  readonly directory?: string;
+}
+
+export function typeOfFile(file: string): SchemaType | undefined {
+  return TYPES.get(path.extname(file).toLowerCase());
+}
+
+/** Also reads SCHEMA_FILE_FLAGS. */
 export async function readSchemaFile(
   context: CommandContext,
   registry: RegistryClient,
-  action: ImportAction,
-): Promise<SchemaDefinition> {
-  const file = argumentOf(context, 1);
-  const schemaType = TYPES.get(textOf(context, 'type') ?? path.extname(file).toLowerCase());
+  { file, action, directory = path.dirname(file) }: SchemaFile,
+): Promise<CheckedSchema> {
+  const schemaType = TYPES.get(textOf(context, 'type') ?? '') ?? typeOfFile(file);
   if (schemaType === undefined)
     throw new UsageError(`The name ${quoted(file)} does not tell the schema's type: give --type`);
   const schema = await readText(context, file);
@@ -68,9 +86,10 @@ export async function readSchemaFile(
   for (const text of context.flags.get('reference') ?? [])
     given.push(await parseReference(registry, text));
   if (schemaType !== 'PROTOBUF') return { schema, schemaType, references: given };
-  const directories = context.flags.get('import-path') ?? [path.dirname(file)];
+  const directories = context.flags.get('import-path') ?? [directory];
   const imports = new Imports({ context, registry, action, directories }, given);
-  return await imports.define(schema, []);
+  const definition = await imports.define(schema, []);
+  return imports.unregistered.length === 0 ? definition : imports.withUnregistered(definition);
 }
 
 async function readText({ isAtPrompt }: CommandContext, file: string): Promise<string> {
@@ -100,8 +119,11 @@ interface ImportOptions {
 
 /** An imported file gets the subject that Confluent's serializers give it: its import path. */
 class Imports {
+  /** The files that differ from their subject's versions, or import such a file. */
+  readonly unregistered: NamedText[] = [];
   readonly #options: ImportOptions;
-  readonly #known: Map<string, SchemaReference>;
+  /** null: it is unregistered. */
+  readonly #known: Map<string, SchemaReference | null>;
 
   constructor(options: ImportOptions, given: readonly SchemaReference[]) {
     this.#options = options;
@@ -110,15 +132,25 @@ class Imports {
 
   /** @param importers - The chain of imports that has led to this file. */
   async define(schema: string, importers: readonly string[]): Promise<SchemaDefinition> {
-    const references: SchemaReference[] = [];
-    for (const [, , name] of schema.matchAll(IMPORT_OR_SKIPPED)) {
-      if (name === undefined || (BUILT_IN_IMPORT.test(name) && !this.#known.has(name))) continue;
-      references.push(this.#known.get(name) ?? (await this.#resolve(name, importers)));
-    }
+    for (const name of this.#importsOf(schema))
+      if (!this.#known.has(name)) this.#known.set(name, await this.#resolve(name, importers));
+    const references = this.#importsOf(schema).flatMap((name) => this.#known.get(name) ?? []);
     return { schema, schemaType: 'PROTOBUF', references };
   }
 
-  async #resolve(name: string, importers: readonly string[]): Promise<SchemaReference> {
+  /** An unregistered file has no references of its own, so the schema gets them all. */
+  withUnregistered(definition: SchemaDefinition): CheckedSchema {
+    const references = [...this.#known.values()].filter((each) => each !== null);
+    return { ...definition, references, unregistered: this.unregistered };
+  }
+
+  #importsOf(schema: string): string[] {
+    return [...schema.matchAll(IMPORT_OR_SKIPPED)].flatMap(([, , name]) =>
+      name === undefined || (BUILT_IN_IMPORT.test(name) && !this.#known.has(name)) ? [] : name,
+    );
+  }
+
+  async #resolve(name: string, importers: readonly string[]): Promise<SchemaReference | null> {
     const { context, registry, action } = this.#options;
     if (importers.includes(name))
       throw invalid(`The imports form a cycle: ${[...importers, name].map(quoted).join(', ')}`);
@@ -126,7 +158,12 @@ class Imports {
       throw invalid(`The schema imports more than ${REFERENCE_COUNT_MAX} files`);
     const file = this.#locate(name);
     const schema = await this.define(await readUserText(file), [...importers, name]);
-    let found = await registry.lookUp(name, schema).catch(nullIfNotFound);
+    const isWhole = this.#importsOf(schema.schema).every((each) => this.#known.get(each) !== null);
+    let found = isWhole ? await registry.lookUp(name, schema).catch(nullIfNotFound) : null;
+    if (found === null && action === 'check') {
+      this.unregistered.push({ name, text: schema.schema });
+      return null;
+    }
     if (found === null && action === 'register') {
       await registry.register(name, schema);
       found = await registry.lookUp(name, schema);
@@ -136,9 +173,7 @@ class Imports {
       const message = `The import ${quoted(name)} is not registered as ${file} has it: register that file under the subject ${quoted(name)} first, or give --reference`;
       throw new WalrusError('SCHEMA_NOT_FOUND', message);
     }
-    const reference = { name, subject: name, version: found.version };
-    this.#known.set(name, reference);
-    return reference;
+    return { name, subject: name, version: found.version };
   }
 
   #locate(name: string): string {

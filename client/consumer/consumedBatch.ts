@@ -6,6 +6,7 @@ import type { RecordHeader } from '../../protocol/recordBatchBuilder.ts';
 import { RecordIterator } from '../../protocol/recordIterator.ts';
 import { awaited, deserialized, isPending } from '../serializers.ts';
 import type { Deserializers } from '../serializers.ts';
+import { Outage } from './outages.ts';
 
 /** A header of a record that was read. */
 export interface ConsumedHeader extends RecordHeader {
@@ -136,7 +137,7 @@ export class ConsumedBatch<Value = Buffer, Key = Buffer> implements FetchedBatch
 
   /**
    * The same, and waits for asynchronous deserializers, one record after the other.
-   * @throws {WalrusError} MALFORMED
+   * @throws {WalrusError} MALFORMED; CONNECTION_FAILED if a deserializer's outage lasts.
    */
   async *[Symbol.asyncIterator](): AsyncGenerator<ConsumedRecord<Value, Key>, void, undefined> {
     const records = this.#deserialize((record) =>
@@ -230,7 +231,10 @@ function malformed(
   cause: unknown,
 ): WalrusError {
   const message = `Cannot deserialize the record at offset ${offset} of ${topic}/${partition}: ${messageOf(cause)}`;
-  return new WalrusError('MALFORMED', message, { details: { topic, partition, offset }, cause });
+  const details = { topic, partition, offset };
+  return cause instanceof Outage
+    ? new WalrusError(cause.code, message, { details, cause: cause.cause })
+    : new WalrusError('MALFORMED', message, { details, cause });
 }
 
 /** @param batch - Without `nextOffset` if it is unknown where the batch ends. */

@@ -13,6 +13,7 @@ import type { TopicPartition } from '../../protocol/client/fetchPositions.ts';
 import type { AbortOptions } from '../abort.ts';
 import type { Deserializers } from '../serializers.ts';
 import { CommitBarrier, committableOffset } from './commitBarrier.ts';
+import { retryingOutages } from './outages.ts';
 import { ConsumedBatch } from './consumedBatch.ts';
 import type { ConsumedRecord, FetchedBatch } from './consumedBatch.ts';
 import type { FetchSettings, SkippedRecords } from './consumerOptions.ts';
@@ -61,6 +62,7 @@ interface RecordSource<Value, Key> {
 export class Reading {
   readonly #context: SenderContext;
   readonly #options: ReadingSettings;
+  readonly #deserializers: Deserializers;
   readonly #partitions: ReadPartition[] = [];
   readonly #cursors = new Map<string, Cursor>();
   readonly ahead: FetchAhead;
@@ -82,6 +84,8 @@ export class Reading {
   constructor(context: SenderContext, options: ReadingSettings) {
     this.#context = context;
     this.#options = options;
+    const { clock } = context.world;
+    this.#deserializers = retryingOutages(options, { clock, isStopped: () => this.#isStopped });
     this.putBacks = new PutBacks(context.world);
     this.barrier = new CommitBarrier(context, options.group);
     this.ahead = new FetchAhead(
@@ -469,7 +473,7 @@ export class Reading {
     assert(cursor.position <= fetched.firstOffset, 'Records are handed out once, in order');
     const hand: Hand = { fetched, cursor, read: cursor.read, start: fetched.firstOffset };
     const batch = new ConsumedBatch<Value, Key>(fetched, {
-      deserializers: this.#options,
+      deserializers: this.#deserializers,
       onMalformed: (offset) => this.#returnTo(cursor, offset),
       onUnreadable: (error) => {
         // Later ones may have been returned in the meantime.

@@ -203,10 +203,13 @@ export class SchemaMirror {
     const destinationConfig = await effectiveConfigs(this.#destination);
     const problems = await mapAtOnce(subjects, REQUESTS_AT_ONCE, async (subject) => {
       try {
-        const { level, hasRules } = await sourceConfig(subject);
+        const { level, policy, hasRules } = await sourceConfig(subject);
         if (hasRules) throw new WalrusError('INVALID_CONFIG', HAS_RULES);
-        if (level !== null && level !== (await destinationConfig(subject)).level)
+        const here = await destinationConfig(subject);
+        if (level !== null && level !== here.level)
           await this.#destination.setLevel(subject, level);
+        if (policy !== null && policy !== here.policy)
+          await this.#destination.setPolicy(subject, policy);
         return [];
       } catch (error) {
         const problem = `Cannot copy the config of ${quoted(subject)}: ${expected(error).message}`;
@@ -228,9 +231,13 @@ function byTopic(problems: readonly (readonly [string, string])[]): Map<string, 
 async function effectiveConfigs(
   registry: RegistryClient,
 ): Promise<(subject: string) => Promise<RegistryConfig>> {
-  const { level = null, hasRules = false } = (await registry.readConfig(null)) ?? {};
+  const global = await registry.readConfig(null);
   return async (subject) => {
     const own = await registry.readConfig(subject);
-    return { level: own?.level ?? level, hasRules: hasRules || own?.hasRules === true };
+    return {
+      level: own?.level ?? global?.level ?? null,
+      policy: own?.policy ?? global?.policy ?? 'STRICT',
+      hasRules: [own, global].some((each) => each?.hasRules === true),
+    };
   };
 }

@@ -79,9 +79,13 @@ async function copyLevel(
 ): Promise<{ isChanged: boolean; problem?: string }> {
   const failure = `Cannot copy the config of ${subject === null ? 'the registry' : quoted(subject)}`;
   try {
-    const { level = null, hasRules = false } = (await source.readConfig(subject)) ?? {};
+    const config = await source.readConfig(subject);
+    const { level = null, policy = null, hasRules = false } = config ?? {};
     if (hasRules) return { isChanged: false, problem: `${failure}: ${HAS_RULES}` };
-    return { isChanged: await changeLevel(destination, subject, level) };
+    const isChanged = await changeLevel(destination, subject, level);
+    if (policy !== null && policy !== (await destination.readConfig(subject))?.policy)
+      await destination.setPolicy(subject, policy);
+    return { isChanged };
   } catch (error) {
     if (!isWalrusError(error, 'NOT_AUTHORIZED', 'INVALID_CONFIG')) throw error;
     return { isChanged: false, problem: `${failure}: ${error.message}` };

@@ -3,6 +3,8 @@ import { WalrusError, isWalrusError, messageOf } from '../../base/errors.ts';
 import { Backoff } from '../../base/scheduling/backoff.ts';
 import type {
   CompatibilityLevel,
+  CompatibilityPolicy,
+  NamedText,
   RegistryRequest,
   RegistryResponse,
   SchemaDefinition,
@@ -41,6 +43,11 @@ export interface RegistryOptions {
   readonly name: string;
   /** Of requests that get the status 429 or 5xx. */
   readonly retryCountMax?: number;
+}
+
+export interface CheckedSchema extends SchemaDefinition {
+  /** Walrus only: schemas that it uses as they are here, each after those that it uses. */
+  readonly unregistered?: readonly NamedText[];
 }
 
 export interface Verdict {
@@ -125,7 +132,7 @@ export class RegistryClient {
   }
 
   /** Compares a schema with the versions that the subject's compatibility level covers. */
-  async check(subject: string, schema: SchemaDefinition): Promise<Verdict> {
+  async check(subject: string, schema: CheckedSchema): Promise<Verdict> {
     const path = `/compatibility${pathOf(subject)}/versions`;
     const ask = (suffix: string): Promise<Verdict> =>
       this.#call(send('POST', `${path}${suffix}?verbose=true`, schema), asVerdict);
@@ -157,6 +164,11 @@ export class RegistryClient {
     const url = configPathOf(subject);
     if (level !== null) await this.#call(send('PUT', url, { compatibility: level }), asFields);
     else await this.#call({ method: 'DELETE', url, body: '' }, () => null).catch(nullIfNotFound);
+  }
+
+  /** @param subject - null for the registry's default. */
+  async setPolicy(subject: string | null, policy: CompatibilityPolicy): Promise<void> {
+    await this.#call(send('PUT', configPathOf(subject), { compatibilityPolicy: policy }), asFields);
   }
 
   /** Walrus only: false if its registry is off, or its nodes are too old to have one. */

@@ -1,9 +1,14 @@
 /** Checks what a registry responds, because the URL may lead to any server. */
 import { WalrusError } from '../../base/errors.ts';
 import type { ErrorCode } from '../../base/errors.ts';
-import { COMPATIBILITY_LEVELS, SCHEMA_TYPES } from '../../base/schemas/types.ts';
+import {
+  COMPATIBILITY_LEVELS,
+  COMPATIBILITY_POLICIES,
+  SCHEMA_TYPES,
+} from '../../base/schemas/types.ts';
 import type {
   CompatibilityLevel,
+  CompatibilityPolicy,
   RegistryResponse,
   SchemaDefinition,
   SchemaReference,
@@ -36,6 +41,7 @@ export interface ListedVersion extends SchemaVersion {
 export interface RegistryConfig {
   /** null if only other options are set. */
   readonly level: CompatibilityLevel | null;
+  readonly policy: CompatibilityPolicy | null;
   readonly hasRules: boolean;
 }
 
@@ -132,7 +138,9 @@ export function asVersion(value: unknown): ListedVersion {
 
 export function asConfig(value: unknown): RegistryConfig {
   const { compatibilityLevel: level = null, defaultRuleSet, overrideRuleSet } = asFields(value);
+  const { compatibilityPolicy: policy = null } = asFields(value);
   return {
+    policy: policy === null ? null : asChoice(policy, COMPATIBILITY_POLICIES),
     level: level === null ? null : asChoice(level, COMPATIBILITY_LEVELS),
     hasRules: hasRules(defaultRuleSet) || hasRules(overrideRuleSet),
   };

@@ -261,10 +261,7 @@ test("records of an unknown registry are not decoded with this cluster's schemas
   await runHere('topic create mine');
   await runHere(`schema register mine-value ${file('mine.avsc', '"int"')}`);
   await runChecked(source.bootstrapServers, 'topic create theirs');
-  await runChecked(
-    source.bootstrapServers,
-    `produce theirs ${file('r', '\0\0\0\0\x01\x02\n')}`,
-  );
+  await runChecked(source.bootstrapServers, `produce theirs ${file('r', '\0\0\0\0\x01\x02\n')}`);
   const flags = `--from ${source.bootstrapServers}`;
   const stop = startWorker(flags, used);
   await waitForOutput(used.bootstrapServers, 'consume theirs --json', '"offset":0').finally(stop);
@@ -275,6 +272,50 @@ test("records of an unknown registry are not decoded with this cluster's schemas
   await runHere(`mirror promote theirs ${flags} --from-registry none`);
   const added = await runHere(`schema register theirs-value ${order()} --json`);
   expect((JSON.parse(added.out) as { id: number }).id).toBeGreaterThan(100_000_000);
+});
+
+test('a changed import or a whole folder gets a verdict, and nothing is registered', async () => {
+  await using cluster = await startCluster({ nodes: 1 });
+  const runHere = (line: string, exitCode = 0) =>
+    runChecked(cluster.bootstrapServers, line, exitCode);
+  const proto = (name: string, body: string): string =>
+    file(`ci/${name}.proto`, `syntax = "proto3"; ${body}`);
+  const item = (...more: object[]): string =>
+    file('ci/avro/Item.avsc', { type: 'record', name: 'Item', fields: more });
+  proto('shop/unit', 'message Unit { int64 count = 1; }');
+  proto('shop/line', 'import "shop/unit.proto"; message Line { Unit unit = 1; }');
+  const sales = proto('sales-value', 'import "shop/line.proto"; message Sale { Line line = 1; }');
+  const carts = file('ci/avro/carts-value.avsc', { type: 'array', items: 'Item' });
+  await runHere(`schema register sales-value ${sales}`);
+  await runHere(`schema register Item ${item()}`);
+  await runHere(`schema register carts-value ${carts} --reference Item=Item`);
+  const before = (await runHere('schema list')).out;
+  const folder = `schema check ${path.dirname(sales)}`;
+
+  proto('shop/unit', 'message Unit { int64 count = 1; string name = 2; }');
+  item(NOTE);
+  await runHere(`schema check sales-value ${sales}`);
+  expect((await runHere(folder)).out.match(/^Compatible with/gm)).toHaveLength(5);
+  proto('shop/unit', 'message Unit { string count = 1; }');
+  item({ name: 'sku', type: 'int' });
+  expect((await runHere(`schema check sales-value ${sales}`, 5)).out).toContain('shop/unit.proto');
+  expect((await runHere(folder, 5)).out).toMatch(/Incompatible with carts-value:\n.*sku/);
+  expect((await runHere('schema list')).out).toBe(before);
+});
+
+test('a lenient policy lets an open object gain a property, and is imported', async () => {
+  await using source = await startCluster({ nodes: 1 });
+  await using copy = await startCluster({ nodes: 1 });
+  const open = (properties: object): string => file('open.json', { type: 'object', properties });
+  await runChecked(source.bootstrapServers, `schema register s ${open({ a: { type: 'string' } })}`);
+  const added = `schema check s ${open({ a: { type: 'string' }, b: { type: 'string' } })}`;
+  expect((await runChecked(source.bootstrapServers, added, 5)).out).toContain('LENIENT');
+  await runChecked(source.bootstrapServers, 'schema config s --policy lenient');
+  await runChecked(copy.bootstrapServers, `schema import --from ${source.schemaRegistryUrl}`);
+  await runChecked(copy.bootstrapServers, added);
+  await runChecked(copy.bootstrapServers, `schema check s ${open({ a: { type: 'null' } })}`, 5);
+  await runChecked(copy.bootstrapServers, 'schema config s --compatibility default');
+  expect((await runChecked(copy.bootstrapServers, 'schema config s')).out).not.toContain('LENIENT');
 });
 
 test('an import that meets a taken id says how to free it', async () => {

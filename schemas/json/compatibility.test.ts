@@ -137,8 +137,7 @@ describe('findIncompatibilities()', () => {
       "#/properties/note: the new schema adds this property, but the old schema's object is open " +
         '(it lacks "additionalProperties": false), so old records may already have the property ' +
         'with any value; declare the property as {} or, if no record has undeclared properties, ' +
-        'register one version with "additionalProperties": false at the level NONE; a closed ' +
-        'object can gain optional properties',
+        'set the compatibility policy to LENIENT',
     ]);
   });
 

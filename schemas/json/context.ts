@@ -18,6 +18,13 @@ export class Context {
   readonly #unions = new Map<string, Subschema>();
   readonly #rewritten = new Map<Subschema, Subschema | null>();
 
+  /** Whether an open object is taken to lack the properties that it does not declare. */
+  readonly isLenient: boolean;
+
+  constructor(isLenient: boolean) {
+    this.isLenient = isLenient;
+  }
+
   /** Numbers objects, for the keys of caches. */
   identify(object: object): number {
     const id = this.#ids.get(object) ?? this.#ids.size;

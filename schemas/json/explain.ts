@@ -47,8 +47,8 @@ function explainBackward(cause: Cause): Explanation {
           `the new schema adds this property, but the old schema's object is open (it lacks ${CLOSE}), ` +
           'so old records may already have the property with any value',
         remedy:
-          'declare the property as {} or, if no record has undeclared properties, register one ' +
-          `version with ${CLOSE} at the level NONE; a closed object can gain optional properties`,
+          'declare the property as {} or, if no record has undeclared properties, set the ' +
+          'compatibility policy to LENIENT',
       };
     case 'partiallyOpenObject':
       return {

@@ -2,6 +2,7 @@
  * JSON Schema, in drafts 4, 6, 7, 2019-09 and 2020-12. A reader is compatible with a writer if it
  * accepts every value that the writer allows. A change that cannot be decided is incompatible.
  */
+import type { CompatibilityPolicy } from '../../base/schemas/types.ts';
 import { shorten } from '../document/messages.ts';
 import { parseDocument } from '../document/parse.ts';
 import { withinReference } from '../document/references.ts';
@@ -49,6 +50,7 @@ function findIncompatibilities(
   newSchema: JsonSchema,
   oldSchema: JsonSchema,
   direction: Direction,
+  policy: CompatibilityPolicy = 'STRICT',
 ): Incompatibility[] {
   if (isIdentical(newSchema, oldSchema)) return [];
   const obstacle = newSchema.obstacle ?? oldSchema.obstacle;
@@ -60,7 +62,7 @@ function findIncompatibilities(
   const writer = direction === 'backward' ? oldSchema : newSchema;
   const reader = direction === 'backward' ? newSchema : oldSchema;
   try {
-    const prover = new InclusionProver();
+    const prover = new InclusionProver(policy === 'LENIENT');
     return prover
       .check(new Writer(prover.context, [writer.root]), reader.root)
       .map((each) => ({ path: shorten(each.pointer), ...explainCause(each, direction) }));

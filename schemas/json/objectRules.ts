@@ -49,6 +49,7 @@ function checkDeclared({ written, declared, reader, prover }: Comparison): Misma
     const mismatches = prover.check(values, wanted);
     if (mismatches.length === 0 || declared.has(name)) return mismatches;
     const isOpen = values.parts.every((part) => prover.context.sameness.isSame(part, ANY));
+    if (isOpen && prover.context.isLenient) return [];
     return [{ kind: isOpen ? 'openObject' : 'partiallyOpenObject', pointer: wanted.pointer }];
   });
 }

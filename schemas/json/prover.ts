@@ -18,14 +18,19 @@ import type { Kind, Subschema } from './subschema.ts';
 import type { Writer } from './writer.ts';
 
 export class InclusionProver implements Prover {
-  readonly context = new Context();
-  readonly #branchRules = new BranchRules(this);
+  readonly context: Context;
+  readonly #branchRules: BranchRules;
   readonly #results = new Map<string, readonly Mismatch[]>();
   /** The checks that are running, and whether another one has assumed their success. */
   readonly #running = new Map<string, boolean>();
   /** The keys of successful checks, in order. */
   readonly #proven: string[] = [];
   readonly #emptiness = new Map<string, boolean>();
+
+  constructor(isLenient = false) {
+    this.context = new Context(isLenient);
+    this.#branchRules = new BranchRules(this);
+  }
 
   check(writer: Writer, reader: Subschema): readonly Mismatch[] {
     const { budget, sameness } = this.context;

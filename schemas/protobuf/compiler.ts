@@ -24,6 +24,8 @@ export interface Compilation {
   readonly file: ProtoFile;
   /** Each comes after those that it imports. */
   readonly imports: readonly ProtoFile[];
+  /** The file's options that no import declares, printed. */
+  readonly undeclared: readonly string[];
 }
 
 /** A schema has no file name, but a descriptor needs one. */
@@ -124,8 +126,7 @@ class Compiler {
   }
 
   compileSchema(text: string, tolerate: Tolerate): Compilation {
-    const file = this.#compileText(FILE_NAME, text, tolerate);
-    return { text, file, imports: this.imports };
+    return { text, ...this.#compileText(FILE_NAME, text, tolerate), imports: this.imports };
   }
 
   /** Loads the file's imports, and resolves its names. */
@@ -141,13 +142,17 @@ class Compiler {
     return file;
   }
 
-  #compileText(name: string, text: string, tolerate: Tolerate): ProtoFile {
+  #compileText(
+    name: string,
+    text: string,
+    tolerate: Tolerate,
+  ): Pick<Compilation, 'file' | 'undeclared'> {
     const parsed = parseFile(new Tokenizer(text, this.#budget), tolerate);
     parsed.file.name = name;
     const file = this.link(parsed.file);
-    interpretOptions(file, parsed, tolerate);
+    const undeclared = interpretOptions(file, parsed, tolerate);
     validateFile(file, tolerate);
-    return file;
+    return { file, undeclared };
   }
 
   #load(name: string): ProtoFile {
@@ -162,7 +167,9 @@ class Compiler {
     try {
       // References are stored schemas, which may have been imported with faults.
       const file =
-        typeof source === 'string' ? this.#compileText(name, source, IGNORE) : this.link(source);
+        typeof source === 'string'
+          ? this.#compileText(name, source, IGNORE).file
+          : this.link(source);
       this.#loading.pop();
       this.#loaded.set(name, file);
       return file;

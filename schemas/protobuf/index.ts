@@ -11,6 +11,7 @@ import { FileDescriptorProtoSchema } from '@bufbuild/protobuf/wkt';
 import type { ParsedSchema, SchemaFormat } from '../format.ts';
 import { findIncompatibilities } from './compatibility.ts';
 import { IGNORE, compile } from './compiler.ts';
+import { printIndexes } from './distinctions.ts';
 import { printFile } from './printer.ts';
 import type { ProtoFile } from './symbols.ts';
 
@@ -21,8 +22,14 @@ export interface ProtobufSchema extends ParsedSchema {
 export const PROTOBUF_FORMAT = {
   type: 'PROTOBUF',
   parse(source): ProtobufSchema {
-    const { text, file } = compile(source);
-    return { text, file, canonicalForm: printFile(file, 'canonical', IGNORE) };
+    const { text, file, undeclared } = compile(source);
+    return {
+      text,
+      file,
+      canonicalForm: printFile(file, 'canonical', IGNORE),
+      undeclared: undeclared.toSorted().join(),
+      indexes: printIndexes(file),
+    };
   },
   findIncompatibilities: (newSchema, oldSchema, direction) =>
     findIncompatibilities(newSchema.file, oldSchema.file, direction),

@@ -4,8 +4,8 @@
  * A record names its message by its index among its siblings, so both layouts keep the order of
  * the declared messages. A map or a group adds a hidden sibling at the place of its field:
  * - `faithful` puts each such field where its message gets the index that it has.
- * - `canonical` prints fields, then oneofs, then messages. Clients that print text from generated
- *   code move fields like that, and must still find their schema. Stored fingerprints freeze it.
+ * - `canonical` prints fields, then oneofs, then messages, as clients do that print text from
+ *   generated code. Stored fingerprints freeze it, and distinctions.ts adds the indexes.
  */
 import {
   FieldDescriptorProto_Label as Label,

@@ -5,6 +5,7 @@ import { REFERENCE_COUNT_MAX, SCHEMA_ID_MAX } from '../../../base/schemas/limits
 import { subjectProblem } from '../../../base/schemas/subjects.ts';
 import { SCHEMA_TYPES } from '../../../base/schemas/types.ts';
 import type {
+  NamedText,
   SchemaDefinition,
   SchemaMetadata,
   SchemaReference,
@@ -115,6 +116,15 @@ export function readDefinition(body: Json): SchemaDefinition {
     references: readList(references ?? [], 'references', REFERENCE_COUNT_MAX).map(readReference),
     ...(!isBlank(metadata) && { metadata: readMetadata(readObject(metadata, 'metadata')) }),
   };
+}
+
+/** Walrus only: the texts that a check takes in the place of references. */
+export function readUnregistered({ unregistered }: Json): NamedText[] {
+  return readList(unregistered ?? [], 'unregistered', REFERENCE_COUNT_MAX).map((each) => {
+    const { name, text } = readObject(each, 'an unregistered schema');
+    if (typeof name === 'string' && typeof text === 'string') return { name, text };
+    throw malformed('an unregistered schema needs a name and a text');
+  });
 }
 
 function readReference(value: unknown): SchemaReference {

@@ -72,7 +72,7 @@ describe('registering', () => {
   });
 
   test.each([
-    ['GET /associations/resources/-/orders', undefined, 404],
+    ['POST /associations', undefined, 404],
     ['PUT /subjects', {}, 405],
     ['GET /schemas/ids/7', undefined, 40403],
     ['GET /schemas/ids/x', undefined, 40403],
@@ -208,6 +208,14 @@ describe('deleting', () => {
       await guidAfter({ schema: MONEY.schema.replace('8', '4') }),
     );
   });
+});
+
+test('a setting without an effect is rejected, and no topic has associations', async () => {
+  const settings = [{ validateRules: true }, { compatibilityPolicy: 'LOOSE' }];
+  for (const each of settings)
+    expect(await node.code('PUT /config', { compatibility: 'FULL', ...each })).toBe(42203);
+  expect(await node.get('GET /config')).toEqual({ compatibilityLevel: 'BACKWARD' });
+  expect(await node.get('GET /associations/resources/-/orders?resourceType=topic')).toEqual([]);
 });
 
 describe('importing', () => {

@@ -17,6 +17,7 @@ import {
   readPrefix,
   readSelector,
   readSubject,
+  readUnregistered,
 } from './parameters.ts';
 import { RawText } from './route.ts';
 import type { RegistryCall, Routes } from './route.ts';
@@ -28,6 +29,8 @@ const IMPORT_COUNT_MAX = 100;
 export const SCHEMA_ROUTES: Routes = {
   'GET /': () => ({}),
   'GET /contexts': () => ['.'],
+  // At an error, Confluent's JavaScript client tries its other URLs, and fails with the last one.
+  'GET /associations/resources/*/*': () => [],
   'GET /schemas/types': () => SCHEMA_TYPES,
   'GET /schemas': ({ schemas, principal, query }) =>
     schemas.list(principal, {
@@ -158,7 +161,8 @@ async function checkCompatibility(
   version?: string,
 ): Promise<{ is_compatible: boolean; messages?: string[] }> {
   const selector = version === undefined ? null : readSelector(version);
-  const definition = readDefinition(call.body());
+  const body = call.body();
+  const definition = { ...readDefinition(body), unregistered: readUnregistered(body) };
   const messages = await call.schemas.check(
     call.principal,
     readSubject(subject),

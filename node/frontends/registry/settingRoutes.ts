@@ -1,47 +1,57 @@
 /** The routes for compatibility levels and modes, globally and for a subject. */
 import { registryError } from '../../../base/schemas/errors.ts';
-import { COMPATIBILITY_LEVELS, REGISTRY_MODES } from '../../../base/schemas/types.ts';
+import {
+  COMPATIBILITY_LEVELS,
+  COMPATIBILITY_POLICIES,
+  REGISTRY_MODES,
+} from '../../../base/schemas/types.ts';
+import { quoted } from '../../../base/text/quoting.ts';
 import { isBlank, readFlag, readSubject } from './parameters.ts';
 import type { RegistryCall, Routes } from './route.ts';
 
-/** Settings of Confluent's registry that would change which schemas are accepted or served. */
-const UNSUPPORTED = [
-  'alias',
-  'compatibilityGroup',
-  'defaultMetadata',
-  'overrideMetadata',
-  'defaultRuleSet',
-  'overrideRuleSet',
-  'validateFields',
-];
+/** Schemas are always compared in normalized form. Some clients repeat the level in its other name. */
+const SUPPORTED = ['compatibility', 'compatibilityLevel', 'compatibilityPolicy', 'normalize'];
 
 type SettingHandler = (call: RegistryCall, subject: string) => Promise<unknown>;
 
 const HANDLERS: Readonly<Record<string, SettingHandler>> = {
   'GET /config': async (call, subject) => {
-    const { own, compatibility } = await call.schemas.settings(call.principal, subject);
-    if (own.compatibility === null && wantsOwn(call, subject)) throw noLevel(subject);
-    return { compatibilityLevel: compatibility };
+    const { own, compatibility, policy } = await call.schemas.settings(call.principal, subject);
+    const isUnset = own.compatibility === null && own.policy === null;
+    if (isUnset && wantsOwn(call, subject)) throw noLevel(subject);
+    const shown = wantsOwn(call, subject) ? own : { compatibility, policy };
+    const hasPolicy = own.policy !== null || shown.policy === 'LENIENT';
+    return {
+      ...(shown.compatibility !== null && { compatibilityLevel: shown.compatibility }),
+      ...(hasPolicy && { compatibilityPolicy: shown.policy }),
+    };
   },
-  'PUT /config': async (call, subject) => {
-    const body = call.body();
-    const unsupported = UNSUPPORTED.find((name) => !isBlank(body[name]));
+  'PUT /config': async ({ schemaChanges, principal, body: readBody }, subject) => {
+    const body = readBody();
+    const unsupported = Object.keys(body).find(
+      (it) => !SUPPORTED.includes(it) && !isBlank(body[it]),
+    );
     if (unsupported !== undefined)
-      throw registryError('InvalidCompatibility', `The setting ${unsupported} is not supported`);
-    // Schemas are always compared in normalized form.
-    if (isBlank(body['compatibility']) && body['normalize'] === true) return { normalize: true };
-    const compatibility = findWord(COMPATIBILITY_LEVELS, body['compatibility']);
-    if (compatibility === undefined)
-      throw registryError(
-        'InvalidCompatibility',
+      throw invalidSetting(`The setting ${quoted(unsupported.slice(0, 100))} is not supported`);
+    const level = body['compatibility'] ?? body['compatibilityLevel'];
+    const compatibility = readWord(COMPATIBILITY_LEVELS, level, 'level');
+    const policy = readWord(COMPATIBILITY_POLICIES, body['compatibilityPolicy'], 'policy');
+    if (compatibility === undefined && policy === undefined) {
+      if (body['normalize'] === true) return { normalize: true };
+      throw invalidSetting(
         `Invalid compatibility level: use one of ${COMPATIBILITY_LEVELS.join(', ')}`,
       );
-    await call.schemaChanges.setCompatibility(call.principal, subject, compatibility);
-    return { compatibility };
+    }
+    if (policy !== undefined) await schemaChanges.setPolicy(principal, subject, policy);
+    if (compatibility !== undefined)
+      await schemaChanges.setCompatibility(principal, subject, compatibility);
+    return { compatibility, compatibilityPolicy: policy };
   },
   'DELETE /config': async ({ schemas, schemaChanges, principal }, subject) => {
     const { own, compatibility } = await schemas.settings(principal, subject);
-    if (own.compatibility === null && subject !== '') throw noSubject(subject);
+    if (own.compatibility === null && own.policy === null && subject !== '')
+      throw noSubject(subject);
+    if (own.policy !== null) await schemaChanges.setPolicy(principal, subject, null);
     await schemaChanges.setCompatibility(principal, subject, null);
     return { compatibilityLevel: compatibility };
   },
@@ -79,6 +89,21 @@ function wantsOwn({ query }: RegistryCall, subject: string): boolean {
 
 function findWord<Word extends string>(words: readonly Word[], value: unknown): Word | undefined {
   return words.find((word) => typeof value === 'string' && word === value.toUpperCase());
+}
+
+/** @returns undefined if it is blank. */
+function readWord<Word extends string>(
+  words: readonly Word[],
+  value: unknown,
+  what: string,
+): Word | undefined {
+  const word = findWord(words, value);
+  if (word !== undefined || isBlank(value)) return word;
+  throw invalidSetting(`Invalid compatibility ${what}: use one of ${words.join(', ')}`);
+}
+
+function invalidSetting(message: string): Error {
+  return registryError('InvalidCompatibility', message);
 }
 
 function noLevel(subject: string): Error {

@@ -1,12 +1,16 @@
 /** Checks a submitted schema against the registry. It authorizes nothing but the references. */
 import { assertDefined } from '../../../base/assert.ts';
+import { bytesEqual } from '../../../base/binary/bytes.ts';
+import { supports } from '../../../base/cluster/features.ts';
 import { registryError } from '../../../base/schemas/errors.ts';
-import type { Comparison, Submission } from '../../../base/schemas/engine.ts';
+import { CONTENT_DIGIT_COUNT } from '../../../base/schemas/engine.ts';
 import type {
-  CompatibilityLevel,
-  SchemaDefinition,
-  SchemaReference,
-} from '../../../base/schemas/types.ts';
+  Analysis,
+  Comparison,
+  PackedReference,
+  Submission,
+} from '../../../base/schemas/engine.ts';
+import type { NamedText, SchemaDefinition, SchemaReference } from '../../../base/schemas/types.ts';
 import { quoted } from '../../../base/text/quoting.ts';
 import type { LogIndex } from '../../../base/units.ts';
 import type { Caller } from '../../security/authorizer.ts';
@@ -23,7 +27,9 @@ const LATEST = -1;
 /** A parsed schema, which need not be stored. */
 export interface Candidate {
   readonly content: SchemaContent;
-  readonly closure: Submission['closure'];
+  readonly unregistered: readonly NamedText[];
+  /** Whether it is the text of a Protobuf schema, and not a descriptor. */
+  readonly isProtobufText: boolean;
   /** When its references were read. */
   readonly readAt: LogIndex;
 }
@@ -34,6 +40,8 @@ export interface CandidateOptions {
   readonly access: SchemaAccess | null;
   /** For imports and lookups: also accepts soft-deleted references, and harmless faults. */
   readonly isLenient: boolean;
+  /** For checks: schemas that it uses besides its references, each after those that it uses. */
+  readonly unregistered?: readonly NamedText[];
 }
 
 /** @throws {WalrusError} INVALID_SCHEMA, NOT_AUTHORIZED, OVERLOADED */
@@ -42,30 +50,71 @@ export async function analyze(
   definition: SchemaDefinition,
   options: CandidateOptions,
 ): Promise<Candidate> {
-  const { table, metadata: state } = backend;
+  const { caller, isLenient, unregistered = [] } = options;
   const { schema, metadata, schemaType: format = 'AVRO' } = definition;
-  const readAt = state.lastApplied;
-  const resolved = (definition.references ?? []).map((each) => resolve(table, each, options));
+  const readAt = backend.metadata.lastApplied;
+  const given = definition.references ?? [];
+  const resolved = given.map((each) => resolve(backend.table, each, options));
   const references = resolved.map(({ name, subject, version }) => ({ name, subject, version }));
   const other = resolved.find((each) => each.format !== format);
   if (other !== undefined)
     throw invalid(`the reference ${quoted(other.name)} is ${other.format}, not ${format}`);
   if (new Set(references.map(({ name }) => name)).size < references.length)
     throw invalid('two references have the same name');
-  const closure = listClosure(table, references);
-  const { fingerprint, packed } = await backend.run(options.caller, 'analyze', {
-    format,
-    schema,
-    ...(metadata && { metadata }),
-    references: resolved,
-    closure,
-    isLenient: options.isLenient,
-  });
+  const run = (text: () => string, isLenient: boolean): Promise<Analysis> =>
+    backend.run(caller, 'analyze', () => ({
+      format,
+      schema: text(),
+      ...(metadata && { metadata }),
+      references: resolved,
+      closure: closureOf(backend.table, references, unregistered),
+      isLenient,
+    }));
+  const analysis = await run(() => schema, isLenient);
+  const analyzeStored = (packed: Uint8Array): Promise<Analysis> =>
+    run(() => backend.requireEngine().unpack(packed).schema, true);
+  const isProtobuf = format === 'PROTOBUF';
+  const fingerprint = isProtobuf
+    ? await chooseFingerprint(backend, analysis, analyzeStored)
+    : analysis.fingerprint;
   return {
-    content: { format, fingerprint, guid: fingerprint, references, packed },
-    closure,
+    content: { format, fingerprint, guid: fingerprint, references, packed: analysis.packed },
+    unregistered,
+    isProtobufText: isProtobuf && !analysis.isPrinted,
     readAt,
   };
+}
+
+/** A schema that is stored with a fingerprint of version 1 keeps it, and shares it with no other. */
+async function chooseFingerprint(
+  { table, metadata }: RegistryBackend,
+  { fingerprint, firstFingerprint, packed }: Analysis,
+  analyzeStored: (packed: Uint8Array) => Promise<Analysis>,
+): Promise<string> {
+  const stored = table.findByFingerprint(firstFingerprint);
+  if (stored === undefined)
+    return supports(metadata, 'preciseSchemas') ? fingerprint : firstFingerprint;
+  const isSame =
+    bytesEqual(stored.packed, packed) ||
+    (await analyzeStored(stored.packed)).fingerprint === fingerprint;
+  if (isSame) return firstFingerprint;
+  // Only the stored one has undeclared options, so both versions give this one the same digits.
+  return fingerprint === firstFingerprint ? [...fingerprint].reverse().join('') : fingerprint;
+}
+
+/** A reference can be deleted while a job waits for its turn. */
+function closureOf(
+  table: Schemas,
+  references: readonly SchemaReference[],
+  unregistered: readonly NamedText[],
+): PackedReference[] {
+  const gone = references.find((each) => table.findVersion(each) === undefined);
+  if (gone !== undefined) throw invalid(`the reference ${quoted(gone.name)} has been deleted`);
+  const replaced = new Set(unregistered.map(({ name }) => name));
+  return [
+    ...listClosure(table, references).filter(({ name }) => !replaced.has(name)),
+    ...unregistered,
+  ];
 }
 
 function resolve(
@@ -104,26 +153,45 @@ export function findSame(
 }
 
 /**
- * Returns a sentence for each way in which a candidate breaks a level.
- * @param versions - In ascending order. Unless the level is transitive, only the last one counts.
+ * As `findSame`, but the text of a Protobuf schema may have its maps elsewhere. Clients that print
+ * it from generated code move them, although their records keep the indexes of the original file.
+ */
+export function findPrinted(
+  table: Schemas,
+  versions: readonly StoredVersion[],
+  candidate: Candidate,
+): StoredVersion | undefined {
+  const same = findSame(table, versions, candidate);
+  if (same !== undefined || !candidate.isProtobufText) return same;
+  const digits = candidate.content.fingerprint.slice(0, CONTENT_DIGIT_COUNT);
+  return versions.findLast(({ id }) => table.schema(id).fingerprint.startsWith(digits));
+}
+
+/**
+ * Returns a sentence for each way in which a candidate breaks a subject's level.
+ * @param only - The version to compare with, instead of those that the level covers.
  */
 export async function findIncompatibilities(
   backend: RegistryBackend,
   caller: Caller,
-  { content, closure }: Candidate,
-  against: { readonly level: CompatibilityLevel; readonly versions: readonly StoredVersion[] },
+  { content, unregistered }: Candidate,
+  { subject, only }: { readonly subject: string; readonly only?: number | undefined },
 ): Promise<string[]> {
-  const { table } = backend;
-  const { level, versions } = against;
-  if (level === 'NONE' || versions.length === 0) return [];
+  const level = backend.table.compatibilityOf(subject);
+  if (level === 'NONE' || backend.table.versionsOf(subject).length === 0) return [];
   const [kind, transitive] = level.split('_');
-  const earlier = versions
-    .slice(transitive === undefined ? -1 : 0)
-    .reverse()
-    .map(({ id, version }) => ({ version, ...withClosure(table, table.schema(id)) }));
-  const candidate = { format: content.format, packed: content.packed, closure };
   const directions = assertDefined(DIRECTIONS[kind ?? ''], 'Each level has its directions');
-  return await backend.run(caller, 'compare', { candidate, earlier, directions });
+  return await backend.run(caller, 'compare', () => {
+    const { table } = backend;
+    const earlier = listVisible(table, subject)
+      .filter(({ version }) => version === (only ?? version))
+      .slice(transitive === undefined ? -1 : 0)
+      .reverse()
+      .map(({ id, version }) => ({ version, ...withClosure(table, table.schema(id)) }));
+    const closure = closureOf(table, content.references, unregistered);
+    const candidate = { format: content.format, packed: content.packed, closure };
+    return { candidate, earlier, directions, policy: table.policyOf(subject) };
+  });
 }
 
 const DIRECTIONS: Readonly<Record<string, Comparison['directions']>> = {

@@ -67,15 +67,18 @@ export class RegistryBackend {
     return this.#barrier.waitAtMost(withinMs);
   }
 
-  /** Each user has one place in line, so a user with slow schemas delays others by one job. */
+  /**
+   * Each user has one place in line, so a user with slow schemas delays others by one job.
+   * @param prepare - Is called at the job's turn, so that a waiting job holds no input.
+   */
   run<Name extends keyof SchemaJobs>(
     { user, account, host }: Caller,
     name: Name,
-    input: Parameters<SchemaJobs[Name]>[0],
+    prepare: () => Parameters<SchemaJobs[Name]>[0],
   ): Promise<ReturnType<SchemaJobs[Name]>> {
     const client = account === null ? `${user} ${host}` : user;
     const runJob = (): Promise<ReturnType<SchemaJobs[Name]>> =>
-      this.requireEngine().run(name, input);
+      this.requireEngine().run(name, prepare());
     return this.#inTurn(this.#clients, client, () => this.#inTurn(this.#engineTurns, '', runJob));
   }
 

@@ -9,6 +9,7 @@ import { registryError } from '../../../base/schemas/errors.ts';
 import { topicOfSubject, topicUsing } from '../../../base/schemas/subjects.ts';
 import type {
   CompatibilityLevel,
+  CompatibilityPolicy,
   RegistryMode,
   SchemaDefinition,
   SchemaVersion,
@@ -82,8 +83,9 @@ export class SchemaChangeService extends Service {
     const registry = this.#registry;
     this.#checkRegistrable(subject);
     const level = registry.table.compatibilityOf(subject);
-    const against = { level, versions: listVisible(registry.table, subject) };
-    const problems = await findIncompatibilities(registry, principal.caller, candidate, against);
+    const problems = await findIncompatibilities(registry, principal.caller, candidate, {
+      subject,
+    });
     if (problems.length > 0)
       throw registryError(
         'Incompatible',
@@ -243,6 +245,15 @@ export class SchemaChangeService extends Service {
     await this.#configure(principal, subject, { type: 'SetCompatibility', compatibility });
   }
 
+  /** @param policy - null: inherit it. */
+  async setPolicy(
+    principal: Principal,
+    subject: string,
+    policy: CompatibilityPolicy | null,
+  ): Promise<void> {
+    await this.#configure(principal, subject, { type: 'SetPolicy', policy });
+  }
+
   /** As `setCompatibility`. */
   async setMode(principal: Principal, subject: string, mode: RegistryMode | null): Promise<void> {
     await this.#configure(principal, subject, { type: 'SetMode', mode });
@@ -251,13 +262,13 @@ export class SchemaChangeService extends Service {
   async #configure(
     principal: Principal,
     subject: string,
-    change: Extract<SubjectChange, { readonly type: 'SetCompatibility' | 'SetMode' }>,
+    change: Extract<SubjectChange, { readonly type: `Set${string}` }>,
   ): Promise<void> {
     const audited = this.#authorize(principal, 'ConfigureSchemas', onSubject('Alter', subject));
-    const setting =
-      change.type === 'SetMode' ? `mode ${change.mode}` : `compatibility ${change.compatibility}`;
+    const { type, ...value } = change;
+    const setting = Object.entries(value).flat().map(String).join(' ');
     const attempt = async (): Promise<void> => {
-      if (change.type === 'SetCompatibility') this.#checkWritable(subject);
+      if (type !== 'SetMode') this.#checkWritable(subject);
       await this.#propose(principal, subject, change);
     };
     await audited(

@@ -8,6 +8,8 @@ import type { Sliced } from '../../../base/scheduling/sliced.ts';
 import { registryError } from '../../../base/schemas/errors.ts';
 import type {
   CompatibilityLevel,
+  CompatibilityPolicy,
+  NamedText,
   RegistryMode,
   SchemaDefinition,
   SchemaVersion,
@@ -20,7 +22,13 @@ import { isOtherClustersId } from '../../state/schemas/idRanges.ts';
 import { GLOBAL } from '../../state/schemas/schemaTable.ts';
 import type { Schemas } from '../../state/schemas/schemaTable.ts';
 import { Service } from '../service.ts';
-import { analyze, findIncompatibilities, findSame, listVisible } from './candidates.ts';
+import {
+  analyze,
+  findIncompatibilities,
+  findPrinted,
+  findSame,
+  listVisible,
+} from './candidates.ts';
 import { SchemaAccess, onSubject } from './schemaAccess.ts';
 import { SerializedSchemas } from './serializedSchemas.ts';
 import { describeSchema, parseGuid } from './storedSchemas.ts';
@@ -47,7 +55,8 @@ export interface ListOptions extends DeletedFilter {
 
 export interface SubjectSettings {
   /** null: it is inherited. */
-  readonly own: Pick<Subject, 'compatibility' | 'mode'>;
+  readonly own: Pick<Subject, 'compatibility' | 'mode'> & { policy: CompatibilityPolicy | null };
+  readonly policy: CompatibilityPolicy;
   readonly compatibility: CompatibilityLevel;
   readonly mode: RegistryMode;
 }
@@ -180,7 +189,7 @@ export class SchemaService extends Service {
     if (versions().length === 0) throw notFound(this.#table, subject, null);
     const { caller } = principal;
     const candidate = await analyze(registry, definition, { caller, access, isLenient: true });
-    const found = findSame(this.#table, versions(), candidate);
+    const found = findPrinted(this.#table, versions(), candidate);
     if (found === undefined) throw registryError('SchemaNotFound', 'Schema not found');
     return await this.#describeVersion(principal, subject, found, options);
   }
@@ -192,22 +201,27 @@ export class SchemaService extends Service {
   async check(
     principal: Principal,
     subject: string,
-    definition: SchemaDefinition,
+    { unregistered, ...definition }: SchemaDefinition & { readonly unregistered: NamedText[] },
     selector: VersionSelector | null,
   ): Promise<string[]> {
     const { registry } = this.backend;
     const { caller } = principal;
     const access = await this.#openLatest(principal, subject);
-    const candidate = await analyze(registry, definition, { caller, access, isLenient: false });
+    const candidate = await analyze(registry, definition, {
+      caller,
+      access,
+      isLenient: false,
+      unregistered,
+    });
     const table = this.#table;
     const visible = listVisible(table, subject);
-    if (selector === null && findSame(table, visible, candidate) !== undefined) return [];
+    const isKnown = unregistered.length === 0 && findSame(table, visible, candidate) !== undefined;
+    if (selector === null && isKnown) return [];
     // Like Confluent's registry, it takes a first version for compatible with `latest`.
     const isFirst = selector === 'latest' && visible.length === 0;
-    const versions =
-      selector === null || isFirst ? visible : [pickVersion(table, subject, selector, {})];
-    const level = table.compatibilityOf(subject);
-    return await findIncompatibilities(registry, caller, candidate, { level, versions });
+    const only =
+      selector === null || isFirst ? undefined : pickVersion(table, subject, selector, {}).version;
+    return await findIncompatibilities(registry, caller, candidate, { subject, only });
   }
 
   /** @param subject - '' for the global settings, which everybody may read. */
@@ -216,9 +230,10 @@ export class SchemaService extends Service {
       subject === GLOBAL || this.guard.wouldAllow(principal, onSubject('Describe', subject));
     await this.#openLatest(principal, isOpen ? undefined : subject);
     const table = this.#table;
-    const { compatibility = null, mode = null } = table.subjects.get(subject) ?? {};
+    const { compatibility = null, mode = null, policy = null } = table.subjects.get(subject) ?? {};
     return {
-      own: { compatibility, mode },
+      own: { compatibility, mode, policy },
+      policy: table.policyOf(subject),
       compatibility: table.compatibilityOf(subject),
       mode: table.modeOf(subject),
     };

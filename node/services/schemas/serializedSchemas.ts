@@ -19,13 +19,15 @@ export class SerializedSchemas {
   }
 
   async get(caller: Caller, stored: StoredSchema): Promise<string> {
-    const { table } = this.#backend;
     const { id, fingerprint } = stored;
     const kept = this.#kept.get(fingerprint);
     if (kept !== undefined) return kept;
-    // Its references may have gone with it.
-    if (!table.schemas.has(id)) throw registryError('SchemaNotFound', `Schema ${id} not found`);
-    const serialized = await this.#backend.run(caller, 'serialize', withClosure(table, stored));
+    const serialized = await this.#backend.run(caller, 'serialize', () => {
+      const { table } = this.#backend;
+      // Its references may have gone with it.
+      if (!table.schemas.has(id)) throw registryError('SchemaNotFound', `Schema ${id} not found`);
+      return withClosure(table, stored);
+    });
     if (!this.#kept.has(fingerprint)) this.#keep(fingerprint, serialized);
     return serialized;
   }

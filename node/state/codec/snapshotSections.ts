@@ -234,7 +234,7 @@ function* slicesOf(head: Uint8Array, layout: Layout, lists: Lists): Generator<Ui
   const schemas = yield* emptySlices(sortedInSlices(lists.schemas, (each) => each.id));
   yield* listSlices(schemas, (writer, schema) => STORED_SCHEMA.write(writer, schema));
   const subjects = yield* emptySlices(sortedInSlices(lists.subjects, (each) => each.name));
-  yield* listSlices(subjects, (writer, subject) => SUBJECT.write(writer, subject));
+  yield* listSlices(subjects, (writer, subject) => SUBJECT.write(writer, subject, layout.version));
 }
 
 function* emptySlices<T>(work: Sliced<T>): Generator<Uint8Array, T> {
@@ -324,7 +324,7 @@ function* readCoordination(reader: ByteReader, state: MutableMetadata, version: 
   yield* readEach(reader, (r) => state.putTransactionalId(TRANSACTIONAL_ID.read(r)));
   if (version < LEVEL_9_VERSION) return;
   yield* readEach(reader, (r) => state.schemas.addSchema(STORED_SCHEMA.read(r)));
-  yield* readEach(reader, (r) => state.schemas.putSubject(SUBJECT.read(r)));
+  yield* readEach(reader, (r) => state.schemas.putSubject(SUBJECT.read(r, version)));
 }
 
 /** As ByteReader.list, without keeping the items. */

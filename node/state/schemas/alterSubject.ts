@@ -2,6 +2,7 @@
 import { assertNever } from '../../../base/assert.ts';
 import { supports } from '../../../base/cluster/features.ts';
 import { SCHEMA_ID_MAX } from '../../../base/schemas/limits.ts';
+import type { CompatibilityPolicy } from '../../../base/schemas/types.ts';
 import type { ApplyResult } from '../applyResult.ts';
 import type { CommandOf } from '../commands.ts';
 import type { MutableMetadata } from '../mutableMetadata.ts';
@@ -32,6 +33,9 @@ export function alterSubject(
       return done();
     case 'SetMode':
       schemas.putSubject({ ...subject, mode: change.mode });
+      return done();
+    case 'SetPolicy':
+      schemas.putSubject(withPolicy(subject, change.policy));
       return done();
     default:
       return assertNever(change, 'a change of a subject');
@@ -80,7 +84,15 @@ function afterDeletion(
   const hasLostLast =
     subject.versions.some(({ isDeleted }) => !isDeleted) &&
     versions.every(({ isDeleted }) => isDeleted);
-  return { ...subject, versions, ...(hasLostLast && { compatibility: null, mode: null }) };
+  if (!hasLostLast) return { ...subject, versions };
+  return withPolicy({ ...subject, versions, compatibility: null, mode: null }, null);
+}
+
+function withPolicy(
+  { policy: _, ...subject }: Subject,
+  policy: CompatibilityPolicy | null,
+): Subject {
+  return policy === null ? subject : { ...subject, policy };
 }
 
 export function moveSchemaIds(

@@ -2,6 +2,7 @@
  * What makes a change of a subject invalid. The proposing node checks it too, since the result of a
  * command has no room for Confluent's error number.
  */
+import { needsLevelOf, supports } from '../../../base/cluster/features.ts';
 import { WalrusError } from '../../../base/errors.ts';
 import { registryError } from '../../../base/schemas/errors.ts';
 import { SCHEMA_ID_MAX } from '../../../base/schemas/limits.ts';
@@ -22,7 +23,9 @@ type ChangeOf<Type> = Extract<SubjectChange, { readonly type: Type }>;
 export function findProblem(metadata: Metadata, command: Alteration): WalrusError | null {
   const { schemas } = metadata;
   const { subject, change } = command;
-  const isSetting = change.type === 'SetCompatibility' || change.type === 'SetMode';
+  if (change.type === 'SetPolicy' && !supports(metadata, 'preciseSchemas'))
+    return new WalrusError('FEATURE_UNAVAILABLE', `A policy ${needsLevelOf('preciseSchemas')}`);
+  const isSetting = !('content' in change) && change.type !== 'Delete';
   const invalid = isSetting && subject === GLOBAL ? null : subjectProblem(subject);
   if (invalid !== null) return registryError('InvalidSubject', `Invalid subject: ${invalid}`);
   return (

@@ -1,6 +1,7 @@
 /** The registry's records and commands (ADR 0540). The state machine never parses a schema. */
 import {
   KEPT_BYTES,
+  added,
   bool,
   choice,
   hex,
@@ -13,6 +14,7 @@ import {
 } from '../../../base/binary/fields.ts';
 import type { ValueOf } from '../../../base/binary/fields.ts';
 import { LOG_INDEX } from '../codec/fields.ts';
+import { LEVEL_10_VERSION } from '../codec/snapshotVersions.ts';
 
 const COMPATIBILITY = choice(
   {
@@ -27,6 +29,7 @@ const COMPATIBILITY = choice(
   'a compatibility level',
 );
 const MODE = choice({ READWRITE: 1, READONLY: 2, READONLY_OVERRIDE: 3, IMPORT: 4 }, 'a mode');
+const POLICY = choice({ STRICT: 1, LENIENT: 2 }, 'a compatibility policy');
 
 const CONTENT_FIELDS = {
   format: choice({ AVRO: 1, PROTOBUF: 2, JSON: 3 }, 'a schema type'),
@@ -56,6 +59,7 @@ export const SUBJECT = struct({
   mode: nullable(MODE),
   /** In ascending order. */
   versions: list(VERSION),
+  policy: added(LEVEL_10_VERSION, POLICY),
 });
 export type Subject = ValueOf<typeof SUBJECT>;
 
@@ -69,6 +73,7 @@ const CHANGE = variants(
     Delete: { version: nullable(u32), isPermanent: bool },
     SetCompatibility: { compatibility: nullable(COMPATIBILITY) },
     SetMode: { mode: nullable(MODE) },
+    SetPolicy: { policy: nullable(POLICY) },
   },
   'a change of a subject',
 );

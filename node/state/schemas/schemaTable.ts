@@ -8,7 +8,11 @@ import { assert, assertDefined } from '../../../base/assert.ts';
 import { visitEach } from '../../../base/scheduling/sliced.ts';
 import type { Sliced } from '../../../base/scheduling/sliced.ts';
 import { DEFAULT_COMPATIBILITY } from '../../../base/schemas/types.ts';
-import type { CompatibilityLevel, RegistryMode } from '../../../base/schemas/types.ts';
+import type {
+  CompatibilityLevel,
+  CompatibilityPolicy,
+  RegistryMode,
+} from '../../../base/schemas/types.ts';
 import { logIndex } from '../../../base/units.ts';
 import type { LogIndex } from '../../../base/units.ts';
 import type { SchemaContent, StoredSchema, StoredVersion, Subject } from './fields.ts';
@@ -116,6 +120,10 @@ export class SchemaTable {
     return own ?? this.#subjects.get(GLOBAL)?.compatibility ?? DEFAULT_COMPATIBILITY;
   }
 
+  policyOf(subject: string): CompatibilityPolicy {
+    return this.#subjects.get(subject)?.policy ?? this.#subjects.get(GLOBAL)?.policy ?? 'STRICT';
+  }
+
   modeOf(subject: string): RegistryMode {
     const global = this.#subjects.get(GLOBAL)?.mode ?? 'READWRITE';
     if (global === 'READONLY_OVERRIDE') return global;
@@ -145,8 +153,8 @@ export class SchemaTable {
       if (!this.#subjectsById.has(id)) this.#removeSchema(id);
     }
     if (before !== undefined) this.#charge(before.owner, -subjectBytes(before));
-    const isEmpty =
-      versions.length === 0 && subject.compatibility === null && subject.mode === null;
+    const setting = subject.compatibility ?? subject.mode ?? subject.policy;
+    const isEmpty = versions.length === 0 && setting === undefined;
     if (isEmpty && name !== GLOBAL) {
       this.#subjects.delete(name);
       return;

@@ -82,6 +82,7 @@ export function drawAlteration(
     { type: 'Delete', version: pick(random, [null, version]), isPermanent: true },
     { type: 'SetCompatibility', compatibility: pick(random, [null, 'FULL']) },
     { type: 'SetMode', mode: pick(random, [null, 'IMPORT']) },
+    { type: 'SetPolicy', policy: pick(random, [null, 'LENIENT']) },
   ]);
   const readAt = logIndex(chance(random, 0.9) ? lastApplied : 0);
   return {

@@ -8,6 +8,7 @@ import { FIELD_NUMBER_MAX } from '../limits.ts';
 import { findByFullName, lookUp } from '../linker.ts';
 import { describe } from '../symbols.ts';
 import type { Field, MessageType, ProtoFile, Scope } from '../symbols.ts';
+import { printUndeclared } from '../distinctions.ts';
 import type { OptionOwner, ParsedFile } from '../syntax/context.ts';
 import { setsOption } from '../syntax/optionParser.ts';
 import type { Literal, MessageLiteral, NamePart, OptionStatement } from '../syntax/optionParser.ts';
@@ -17,6 +18,8 @@ import { optionsSchema, optionsType } from './optionTypes.ts';
 import { readScalar } from './scalars.ts';
 import { addValue, encodeMessage, openMessage } from './values.ts';
 import type { MessageValue } from './values.ts';
+
+const CONFLUENT_OPTION = /^\.?confluent\.(file|message|field|enum|enum_value)_meta$/;
 
 /** Where an option is written. */
 interface Place {
@@ -32,7 +35,13 @@ interface Target {
   readonly value: MessageValue;
 }
 
-export function interpretOptions(file: ProtoFile, parsed: ParsedFile, tolerate: Tolerate): void {
+/** @returns the custom options that were left out, printed. */
+export function interpretOptions(
+  file: ProtoFile,
+  parsed: ParsedFile,
+  tolerate: Tolerate,
+): string[] {
+  const undeclared: string[] = [];
   const owners = [...listOwners(file, parsed)];
   // Standard options, such as `packed`, determine how the file's own custom options are encoded.
   for (const { owner, place, statements } of owners) {
@@ -41,13 +50,15 @@ export function interpretOptions(file: ProtoFile, parsed: ParsedFile, tolerate: 
   }
   for (const { owner, place, statements } of owners) {
     if (statements.some(({ name }) => name.some((part) => part.isExtension)))
-      setOptions(owner, statements, place, tolerate);
+      for (const each of setOptions(owner, statements, place, tolerate))
+        if (each.name[0]?.isExtension) undeclared.push(printUndeclared(place.description, each));
   }
   for (const [proto, literal] of parsed.defaults) {
     const field = file.declarations.get(proto);
     if (field?.kind === 'field')
       attempt(`${describe(field)}, default`, tolerate, () => setDefault(field, literal));
   }
+  return undeclared;
 }
 
 function* listOwners(
@@ -71,20 +82,33 @@ function printName({ name }: OptionStatement): string {
   return excerpt(name.map(({ text, isExtension }) => (isExtension ? `(${text})` : text)).join('.'));
 }
 
+/** @returns the statements that were left out. */
 function setOptions(
   owner: OptionOwner,
   statements: readonly OptionStatement[],
   place: Place,
   tolerate: Tolerate,
-): void {
+): OptionStatement[] {
   const root: Target = { type: optionsType(owner), value: new Map() };
+  const leftOut: OptionStatement[] = [];
   for (const statement of statements) {
-    attempt(`${place.description}, option ${printName(statement)}`, tolerate, () =>
+    const leaveOut: Tolerate = (problem) => {
+      if (!isImplicit(statement, place)) tolerate(problem);
+      leftOut.push(statement);
+    };
+    attempt(`${place.description}, option ${printName(statement)}`, leaveOut, () =>
       applyStatement(root, statement, place),
     );
   }
   const bytes = encodeMessage(root.value);
   if (bytes.length > 0) Object.assign(owner, { options: fromBinary(optionsSchema(owner), bytes) });
+  return leftOut;
+}
+
+/** Kafka Connect's converter uses Confluent's options without importing them. */
+function isImplicit({ name: [first] }: OptionStatement, { file, scope }: Place): boolean {
+  if (first?.isExtension !== true || !CONFLUENT_OPTION.test(first.text)) return false;
+  return lookUp(file, scope, first.text) === undefined;
 }
 
 function applyStatement(root: Target, statement: OptionStatement, place: Place): void {
