@@ -327,7 +327,7 @@ export class WalrusNode {
     parts.admission.stop();
     parts.quorum.cancel();
     parts.raft.stop();
-    await parts.storage.close(parts.raft.closed);
+    await parts.storage.close(this.#accessMode.settle().then(() => parts.raft.closed));
   }
 
   #openStorage(): Promise<Engine> {

@@ -11,15 +11,13 @@
  * | `peers-upgraded` | every member can answer a challenge (node/peers/peerAuthenticator.ts) |
  */
 import { supports } from '../../base/cluster/features.ts';
-import { isWalrusError } from '../../base/errors.ts';
 import type { WalrusError } from '../../base/errors.ts';
 import type { Clock } from '../../base/system/clock.ts';
-import type { Disk } from '../../base/system/disk.ts';
+import type { QueuedDisk } from '../../base/system/diskQueue.ts';
 import type { PeerTransport } from '../../base/system/network.ts';
 import { whyTooWeak } from '../config/accessMode.ts';
 import type { OwnAccess } from '../config/accessMode.ts';
 import { keepDeclared } from '../metadata/declaration.ts';
-import { mark, unmark } from '../rescue/markerFiles.ts';
 import { RAFT_DIRECTORY } from '../rescue/markers.ts';
 import {
   ACCESS_MODE,
@@ -30,6 +28,7 @@ import {
 } from '../state/accessMode.ts';
 import type { AccessMode } from '../state/accessMode.ts';
 import { isBootRegistered } from './clusterEntry.ts';
+import { MarkerSet } from './markerSet.ts';
 import type { NodeParts } from './nodeParts.ts';
 
 const PEERS_UPGRADED = 'peers-upgraded';
@@ -37,7 +36,7 @@ const EVERY_PROTECTION = listProtections(~0);
 
 interface WatchWorld {
   readonly clock: Clock;
-  readonly disk: Disk;
+  readonly disk: QueuedDisk;
   readonly transport: PeerTransport;
   onFatal(error: WalrusError): void;
 }
@@ -50,6 +49,7 @@ export class AccessModeWatch {
   isUpgrading = false;
   readonly #own: OwnAccess;
   readonly #world: WatchWorld;
+  #markers: MarkerSet | null = null;
   /** What the files say; null until they have been written by this process. */
   #storedMode: AccessMode | null = null;
 
@@ -61,10 +61,11 @@ export class AccessModeWatch {
   /** Reads the files, before the node changes its disk. @throws {WalrusError} INVALID_CONFIG */
   checkDisk(): void {
     const { disk } = this.#world;
-    const marked = EVERY_PROTECTION.filter((protection) => disk.exists(`secured-${protection}`));
+    const markers = (this.#markers = new MarkerSet(this.#world, filesOf(~0)));
+    const marked = EVERY_PROTECTION.filter((protection) => markers.has(`secured-${protection}`));
     const refusal = whyTooWeak(this.#own, combineProtections(marked), 'The cluster');
     if (refusal !== null) throw refusal;
-    this.isUpgrading = disk.exists(RAFT_DIRECTORY) && !disk.exists(PEERS_UPGRADED);
+    this.isUpgrading = disk.exists(RAFT_DIRECTORY) && !markers.has(PEERS_UPGRADED);
   }
 
   /** Follows the metadata, before anything serves clients from it. */
@@ -93,20 +94,19 @@ export class AccessModeWatch {
     });
   }
 
+  /** Resolves once the files are written. */
+  async settle(): Promise<void> {
+    await this.#markers?.settle();
+  }
+
   #store(mode: AccessMode): void {
-    const { disk, transport } = this.#world;
     this.#storedMode = mode;
     this.isUpgrading = false;
-    transport.dropForeignPeers?.();
-    try {
-      if (!disk.exists(PEERS_UPGRADED)) mark(disk, PEERS_UPGRADED);
-      for (const protection of EVERY_PROTECTION) {
-        const isWanted = listProtections(mode).includes(protection);
-        (isWanted ? mark : unmark)(disk, `secured-${protection}`);
-      }
-    } catch (error) {
-      // A full or failed disk must not stop a node that still serves reads. The next start retries.
-      if (!isWalrusError(error)) throw error;
-    }
+    this.#world.transport.dropForeignPeers?.();
+    this.#markers?.set(filesOf(mode));
   }
+}
+
+function filesOf(mode: AccessMode): string[] {
+  return [PEERS_UPGRADED, ...listProtections(mode).map((protection) => `secured-${protection}`)];
 }

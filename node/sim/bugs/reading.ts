@@ -310,8 +310,8 @@ export const READING_BUGS: readonly PlantedBug[] = [
     changes: [
       {
         file: 'client/consumer/consumer.ts',
-        find: 'read: { partition }, position: offset',
-        replace: 'read: { partition, fetchOffset: offset }',
+        find: 'cursors.map(({ read: { partition }, position: offset',
+        replace: 'cursors.map(({ read: { partition, fetchOffset: offset }',
       },
     ],
   },
