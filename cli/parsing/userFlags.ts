@@ -1,5 +1,6 @@
 /** The flags with which every command signs in. What reads the password is loaded when needed. */
 import process from 'node:process';
+import { WalrusError, messageOf } from '../../base/errors.ts';
 import type { Environment, FlagSpec, Given, AuthOptions } from '../command.ts';
 import { isGiven, textOf } from '../command.ts';
 import { UsageError } from './usageError.ts';
@@ -54,8 +55,13 @@ export function parseAuthOptions(
   return {
     user,
     ...consent,
-    password: () => (known ??= passwordOf(user, file, isAtPrompt, env)),
+    password: () => (known ??= passwordOf(user, file, isAtPrompt, env).catch(failWithoutRetry)),
   };
+}
+
+/** The client would retry any other error of a password function. */
+function failWithoutRetry(cause: unknown): never {
+  throw new WalrusError('AUTHENTICATION_FAILED', messageOf(cause), { cause });
 }
 
 /** Flags take precedence over variables, and among variables a user does. */

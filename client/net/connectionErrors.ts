@@ -2,16 +2,16 @@
 import { WalrusError } from '../../base/errors.ts';
 import { requestSizeAdvice } from '../../base/net/frameLimit.ts';
 import type { AnyApi } from '../../protocol/client/codec.ts';
-import { lacksToken } from './tokenAuthenticator.ts';
+import { lacksCredentials } from './tokenAuthenticator.ts';
 
 export function connectionError(address: string, reason: string, cause: unknown): WalrusError {
   const message = `The connection with ${address} failed: ${reason}`;
   return new WalrusError('CONNECTION_FAILED', message, { details: { address }, cause });
 }
 
-/** Blames the node for a failed handshake or login, unless the client had no token to send. */
+/** Blames the node for a failed handshake or login, unless the client had nothing to send. */
 export function rejectionError(address: string, reason: WalrusError): WalrusError {
-  if (lacksToken(reason)) return reason;
+  if (lacksCredentials(reason)) return reason;
   const message = `Rejected by ${address}: ${reason.message}`;
   return new WalrusError(reason.code, message, { details: { address }, cause: reason });
 }

@@ -1,5 +1,5 @@
 /** Signing in on a new connection, so that the node knows who sends what follows. */
-import { WalrusError, messageOf } from '../../base/errors.ts';
+import { WalrusError, isWalrusError, messageOf } from '../../base/errors.ts';
 import { randomHex } from '../../base/system/random.ts';
 import { APIS } from '../../protocol/client/apis.ts';
 import type {
@@ -48,13 +48,22 @@ export async function authenticate(
   throw failed("the node's SCRAM signature is invalid: it may not belong to the cluster");
 }
 
-/** @throws {WalrusError} AUTHENTICATION_FAILED if the function of the program fails. */
+/**
+ * Returns the current password.
+ * @throws {WalrusError} CONNECTION_FAILED if the function fails. That is worth a retry, since a secret
+ *   store may be down, unless the function's own error says otherwise. Then, and for an empty
+ *   password, AUTHENTICATION_FAILED.
+ */
 export async function passwordOf(password: UserPassword['password']): Promise<string> {
   try {
     const given: unknown = typeof password === 'string' ? password : await password();
     if (typeof given === 'string' && given !== '') return given;
   } catch (cause) {
-    throw failed(`there is no password: ${messageOf(cause)}`, cause);
+    const why = messageOf(cause);
+    if (isWalrusError(cause) && !cause.retriable)
+      throw failed(`there is no password: ${why}`, cause);
+    const details = { problem: 'NO_PASSWORD', cause: 'AUTHENTICATION_FAILED' };
+    throw new WalrusError('CONNECTION_FAILED', `Cannot get a password: ${why}`, { details, cause });
   }
   throw failed('the password function must return a non-empty string');
 }

@@ -12,7 +12,7 @@ import { APIS } from '../../protocol/client/apis.ts';
 import type { AnyApi, Api } from '../../protocol/client/codec.ts';
 import { Connection, THROTTLED_MS_MAX } from './connection.ts';
 import { SideConnection } from './sideConnection.ts';
-import { lacksToken } from './tokenAuthenticator.ts';
+import { lacksCredentials } from './tokenAuthenticator.ts';
 import type { Credentials } from './credentials.ts';
 import type { ClientWorld } from '../world.ts';
 import { backOffMs } from '../world.ts';
@@ -314,7 +314,7 @@ export class ConnectionPool {
   #toTell(before: WalrusError | null, error: WalrusError, isSilent: boolean): WalrusError {
     if (!isSilent) return lastingFailure(before, error);
     if (before !== null) return before;
-    if (error.code !== 'CONNECTION_FAILED' || this.#nodes.size === 1 || lacksToken(error))
+    if (error.code !== 'CONNECTION_FAILED' || this.#nodes.size === 1 || lacksCredentials(error))
       return error;
     const addresses = [...this.#nodes.keys()].join(', ');
     const message = `None of the nodes responds (${addresses}): ${error.message}`;

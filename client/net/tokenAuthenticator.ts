@@ -105,7 +105,7 @@ function noToken(
   return new WalrusError(code, `Cannot get a token: ${why}`, { details, cause });
 }
 
-/** Whether a failure is that of the token's source, and not of a node. */
-export function lacksToken({ details }: WalrusError): boolean {
-  return details['problem'] === 'NO_TOKEN';
+/** Whether a failure is that of a token's or a password's source, and not of a node. */
+export function lacksCredentials({ details }: WalrusError): boolean {
+  return details['problem'] === 'NO_TOKEN' || details['problem'] === 'NO_PASSWORD';
 }

@@ -1,5 +1,6 @@
 /** Connections of users who are deleted, recreated, or get a new password. */
 import { describe, expect, test } from '@jest/globals';
+import { WalrusError } from '../../base/errors.ts';
 import { logIndex } from '../../base/units.ts';
 import { APIS } from '../../protocol/client/apis.ts';
 import { KAFKA_APIS } from '../../protocol/kafka/messages/index.ts';
@@ -121,6 +122,36 @@ test('a new password leaves connections alone', async () => {
   await node.putUser('ann', 'new');
   await node.deleteUser('bob');
   expect(await served()).toEqual([true, true, true]);
+});
+
+test('a record outlasts a password function that fails for a while', async () => {
+  const node = await started();
+  let failuresLeft = 3;
+  const password = (): string => {
+    if (failuresLeft === 0) return 'right';
+    failuresLeft -= 1;
+    throw new Error('The secret store is down');
+  };
+  const client = node.library({ user: 'ann', password });
+  const producer = await node.wait(client.producer({ topic: 'orders' }));
+  expect(await node.wait(producer.deliver({ value: 'a' }))).toMatchObject({ offset: 0 });
+  client.abort();
+});
+
+test.each([
+  [new Error('down'), 'Cannot get a password: down', false],
+  [new WalrusError('INVALID_CONFIG', 'unset'), 'there is no password: unset', true],
+])('a password function that keeps throwing %s is reported', async (error, message, isFinal) => {
+  const node = await started();
+  let callsCount = 0;
+  const password = (): Promise<string> => {
+    callsCount += 1;
+    return Promise.reject(error);
+  };
+  const client = node.library({ user: 'ann', password });
+  await expect(node.wait(client.admin.listTopics())).rejects.toThrow(message);
+  expect(callsCount === 1).toBe(isFinal);
+  client.abort();
 });
 
 test('a client that has the password of the recreated user continues', async () => {
