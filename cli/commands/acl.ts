@@ -1,5 +1,6 @@
 /** `walrus acl ...`: what users may do. */
 import { hasHost, showPattern, withHost } from '../../base/access/access.ts';
+import { ANONYMOUS } from '../../base/access/principals.ts';
 import { nearest } from '../../base/text/nearest.ts';
 import type { Acl } from '../../client/index.ts';
 import type { CommandBody, CommandContext, FlagSpec, Given } from '../command.ts';
@@ -161,9 +162,29 @@ export const aclRemove: CommandBody = {
     await admin.alterAcls({ remove: rules });
     context.output.note(rules.length === 1 ? 'Removed this ACL:' : 'Removed these ACLs:');
     show(context, rules);
+    if (principal === ANY) noteAnonymousCopies(context, rules, stored);
     return undefined;
   },
 };
+
+/** The upgrade to feature level 10 has copied the ACLs that allow `*`. */
+function noteAnonymousCopies(
+  { output }: CommandContext,
+  removed: readonly Acl[],
+  stored: readonly Acl[],
+): void {
+  const hasCopy = stored.some(
+    (copy) =>
+      copy.principal === ANONYMOUS &&
+      copy.effect === 'allow' &&
+      removed.some(
+        (rule) =>
+          rule.effect === 'allow' && rule.operation === copy.operation && isAbout(copy, rule),
+      ),
+  );
+  if (hasCopy)
+    output.note(`Clients without credentials keep this access: see walrus acl list ${ANONYMOUS}`);
+}
 
 export const aclList: CommandBody = {
   args: [

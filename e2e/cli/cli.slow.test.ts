@@ -462,5 +462,9 @@ test('users and ACLs, from the command line to the metadata', async () => {
     { ...rule, principal: 'alice', resource: 'topic', name: 'a' },
   ]);
   await run('acl remove alice');
-  await run('acl remove *');
+  expect(await run('acl remove *')).not.toContain('keep this access');
+  await run('acl allow * --read --topic a');
+  await run('acl allow anonymous --read --topic a');
+  expect(await run('acl remove *')).toContain('Clients without credentials keep this access');
+  await run('acl remove anonymous');
 });

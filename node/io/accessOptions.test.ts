@@ -5,8 +5,10 @@ import {
   listenersUnadvertised,
   listenersUnsafe,
 } from '../../protocol/admin/doctor/findings/access.ts';
+import { PRODUCTION_CHECKS } from '../../protocol/admin/doctor/findings/production.ts';
 import { resolveConfig } from '../config/config.ts';
 import { AuditLog } from '../security/auditLog.ts';
+import { setupOf } from '../start/nodeOptions.ts';
 import { adminGateOptionsOf } from './accessOptions.ts';
 import { accessSetupOf } from './accessSetup.ts';
 import { RealClock } from './realClock.ts';
@@ -41,6 +43,16 @@ test.each<[string, Record<string, string>, string[]]>([
   const setup = { access: accessSetupOf(settingsOf(flags)) };
   const facts = { nodes: [{ nodeId: 1, setup, status: { listeners } }] } as unknown as Facts;
   expect(listenersUnadvertised(facts).map(({ what }) => what)).toEqual(expected);
+});
+
+test.each([
+  [SAFE, false],
+  [`${SAFE} --allow-weaker-access-control`, true],
+])('doctor --production finds a leftover permission to weaken in %s: %s', (flags, isFound) => {
+  const nodes = [{ nodeId: 1, setup: setupOf(settingsOf(flags)) }];
+  const facts = { nodes, keptForever: null, segments: null } as unknown as Facts;
+  const findings = JSON.stringify(PRODUCTION_CHECKS.flatMap((check) => check(facts)));
+  expect(findings.includes('Node 1 would open the cluster')).toBe(isFound);
 });
 
 test('a token or a required login closes the admin API, even without access control', () => {

@@ -84,6 +84,17 @@ test('a stored ACL for User:bob allows bob nothing, and doctor names it until it
   expect(await health()).not.toContain('nobody');
 });
 
+test('doctor names the ACLs that allow anonymous clients something', async () => {
+  const health = async () => {
+    await node.run(10_000);
+    return JSON.stringify(await node.ok('GET /cluster', {}, basic('root')));
+  };
+  await add(rule('*'), rule('anonymous', 'deny'));
+  expect(await health()).not.toContain('without credentials are allowed');
+  await add(rule('anonymous'));
+  expect(await health()).toContain('without credentials are allowed access by 1 ACL');
+});
+
 test('a user who is really called User:dan keeps getting ACLs', async () => {
   await node.putUser('User:dan');
   await node.run(10); // until both nodes know the user

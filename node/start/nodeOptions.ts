@@ -153,7 +153,8 @@ export function restoreSourceOf({
 /** Returns what a node reports of its settings. */
 export function setupOf(settings: NodeSettings): NodeSetup {
   const { clientTls, peerTls, httpTls, accessControl, replaceDisk, autoCreateTopics } = settings;
-  const { seeds, join } = settings;
+  const { seeds, join, allowWeakerAccessControl } = settings;
   const peers = { seeds, hasPeers: seeds.length + join.length > 0 };
-  return { clientTls, peerTls, httpTls, accessControl, ...peers, replaceDisk, autoCreateTopics };
+  const security = { clientTls, peerTls, httpTls, accessControl, allowWeakerAccessControl };
+  return { ...security, ...peers, replaceDisk, autoCreateTopics };
 }

@@ -138,6 +138,14 @@ export class AccessRules {
     return new Set(RESOURCES.flatMap((resource) => [...this.#grants[resource].keys()]));
   }
 
+  /** Returns the rules that name a principal. */
+  naming(principal: string): AccessRule[] {
+    return RESOURCES.flatMap((resource) => {
+      const byHost = this.#grants[resource].get(principal);
+      return byHost === undefined ? [] : [...rulesByHost(principal, resource, byHost)];
+    });
+  }
+
   /** Whether a rule allows it and none denies it. */
   allows(who: Identity, access: Access, semantics: AclSemantics = 'walrus'): boolean {
     return isAllowedBy(this.#matching(who, access, semantics), access.operation, semantics);

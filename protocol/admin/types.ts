@@ -99,6 +99,8 @@ export interface NodeSetup extends Readonly<
   readonly seeds: readonly string[];
   readonly replaceDisk: boolean;
   readonly autoCreateTopics: boolean;
+  /** Absent up to release 0.9.0. */
+  readonly allowWeakerAccessControl?: boolean;
   /** Settings that should be the same on all nodes, by name. Absent up to release 0.5.0. */
   readonly shared?: Readonly<Record<string, string>>;
   /** Absent up to release 0.5.0. */
@@ -257,6 +259,8 @@ export interface ClusterStatus {
   readonly unmatchedPrincipals?: readonly string[];
   /** What to do about each of them. Absent up to release 0.5.0. */
   readonly principalAdvice?: Readonly<Record<string, string>>;
+  /** How many ACLs allow the user `anonymous` something. Absent if none. */
+  readonly anonymousAcls?: number;
   readonly segments: {
     readonly open: number;
     readonly recovering: number;

@@ -1,4 +1,5 @@
 /** The status of the cluster as JSON, from one node's view of it. Pure. */
+import { ANONYMOUS } from '../../../base/access/principals.ts';
 import type { NodeId } from '../../../base/units.ts';
 import type { ClusterStatus, MemberStatus } from '../../../protocol/admin/types.ts';
 import { hasAckQuorum } from '../../controller/restartVerdict.ts';
@@ -39,12 +40,18 @@ export function clusterStatusOf(view: ClusterView, count?: ReplicaCount): Cluste
       unmatchedPrincipals: [...unmatched.keys()],
       principalAdvice: Object.fromEntries(unmatched),
     }),
+    ...countAnonymousAcls(metadata),
     ...(blockedQueues.length > 0 && { blockedQueues }),
     ...stalledLinksOf(view),
     ...findSchemaGap(metadata),
     ...(policyConflicts.length > 0 && { policyConflicts }),
     ...(spread === null ? {} : { failureDomains: survivalOf(view, spread, count?.sealed) }),
   };
+}
+
+function countAnonymousAcls({ rules }: IndexedMetadata): Pick<ClusterStatus, 'anonymousAcls'> {
+  const { length } = rules.naming(ANONYMOUS).filter(({ effect }) => effect === 'allow');
+  return length > 0 ? { anonymousAcls: length } : {};
 }
 
 function degradationOf(

@@ -44,7 +44,7 @@ import {
   replicasUnknown,
   segmentsUnderReplicated,
 } from './findings/replication.ts';
-import { listenersUnadvertised, principalsUnmatched } from './findings/access.ts';
+import { anonymousAllowed, listenersUnadvertised, principalsUnmatched } from './findings/access.ts';
 import { certificatesAmbiguous, userNamesShared } from './findings/certificates.ts';
 import { queuesBlocked } from './findings/queues.ts';
 import { backupFindings, topicsNotBackedUp } from './findings/backup.ts';
@@ -111,6 +111,7 @@ const CHECKS: readonly Check[] = [
   certificatesAmbiguous,
   userNamesShared,
   principalsUnmatched,
+  anonymousAllowed,
   listenersUnadvertised,
   topicsMissing,
   registryBlocked,

@@ -113,6 +113,7 @@ export interface Facts {
   readonly limits?: ClusterStatus['limits'];
   readonly unmatchedPrincipals?: ClusterStatus['unmatchedPrincipals'];
   readonly principalAdvice?: ClusterStatus['principalAdvice'];
+  readonly anonymousAcls?: ClusterStatus['anonymousAcls'];
   readonly policyConflicts?: ClusterStatus['policyConflicts'];
   readonly tooBusyPartitions?: ClusterStatus['tooBusyPartitions'];
   readonly storageQuotas?: ClusterStatus['storageQuotas'];

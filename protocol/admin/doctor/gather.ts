@@ -56,6 +56,7 @@ function statusFacts(status: ClusterStatus): Pick<Facts, 'wantedVoters'> & Parti
     limits: status.limits,
     unmatchedPrincipals: status.unmatchedPrincipals,
     principalAdvice: status.principalAdvice,
+    anonymousAcls: status.anonymousAcls,
     policyConflicts: status.policyConflicts,
     tooBusyPartitions: status.tooBusyPartitions,
     storageQuotas: status.storageQuotas,

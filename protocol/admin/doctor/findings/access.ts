@@ -1,5 +1,6 @@
 /** ACLs, quotas and listeners that do not do what their author meant. */
 import { principalAdvice } from '../../../../base/access/principals.ts';
+import { counted } from '../../../../base/text/counted.ts';
 import { quoted, shellWord } from '../../../../base/text/quoting.ts';
 import type { ListenerSetup } from '../../access.ts';
 import type { Check, Finding } from '../finding.ts';
@@ -21,6 +22,20 @@ export const principalsUnmatched: Check = ({ unmatchedPrincipals = [], principal
     why: `${advice?.[name] ?? principalAdvice(name) ?? 'Correct the name'}; to rename them, add them again and remove these`,
     command: `walrus acl list | grep -F ${shellWord(name) ?? ':'}; walrus quota list`,
   }));
+
+/** The upgrade to feature level 10 has made such ACLs, which outlive those that they copy. */
+export const anonymousAllowed: Check = ({ anonymousAcls = 0 }) =>
+  anonymousAcls === 0
+    ? []
+    : [
+        {
+          severity: 'notice',
+          what: `Clients without credentials are allowed access by ${counted(anonymousAcls, 'ACL')}`,
+          why: "The upgrade to 0.10.0 copies each ACL that allows '*' to the user anonymous, and removing the original leaves its copy. It applies on every listener that does not require authentication",
+          command:
+            'walrus acl list anonymous   # if that is not intended: walrus acl remove anonymous ...',
+        },
+      ];
 
 /** A listener without an address advertises the client port, where other security may apply. */
 export const listenersUnadvertised: Check = ({ nodes }) => {

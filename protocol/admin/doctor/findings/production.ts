@@ -26,6 +26,13 @@ const SETUP_RULES: readonly (Finding & { isBrokenBy(setup: NodeSetup): boolean }
     command: 'walrus node ...   # without --replace-disk',
   },
   {
+    isBrokenBy: ({ allowWeakerAccessControl }) => allowWeakerAccessControl === true,
+    severity: 'warning',
+    what: 'would open the cluster after a restart without its security settings',
+    why: 'With --allow-weaker-access-control, a node starts even if such a setting was forgotten',
+    command: 'walrus node ...   # without --allow-weaker-access-control',
+  },
+  {
     isBrokenBy: ({ accessControl }) => accessControl !== 'on',
     severity: 'warning',
     what: 'would serve any request of any client',
