@@ -22,6 +22,7 @@ export function adminTokenHeader(env = process.env): Readonly<Record<string, str
 
 /**
  * Reads a file with one token on each line. Nodes accept all of them, and clients send the first.
+ * A line that starts with `#` is a comment, which must not pass for a token.
  * @throws {WalrusError} INVALID_CONFIG
  */
 export function readAdminTokens(file: string): readonly [string, ...string[]] {
@@ -35,11 +36,12 @@ export function readAdminTokens(file: string): readonly [string, ...string[]] {
   } catch (cause) {
     return fail(fileProblem(cause), cause);
   }
+  if (text.trim() === '') return fail('the file is empty');
   const [first, ...others] = text
     .split('\n')
     .map((line) => line.trim())
-    .filter((line) => line !== '');
-  if (first === undefined) return fail('the file is empty');
-  if (others.length >= TOKEN_COUNT_MAX) return fail(`it has more than ${TOKEN_COUNT_MAX} lines`);
+    .filter((line) => line !== '' && !line.startsWith('#'));
+  if (first === undefined) return fail('it has only comments; a token cannot start with #');
+  if (others.length >= TOKEN_COUNT_MAX) return fail(`it has more than ${TOKEN_COUNT_MAX} tokens`);
   return [first, ...others];
 }

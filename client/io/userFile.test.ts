@@ -5,7 +5,7 @@ import * as path from 'node:path';
 import { afterAll, describe, expect, test } from '@jest/globals';
 import { passwordIn } from '../../cli/input/newPassword.ts';
 import { parseProperties } from '../../cli/mirror/properties.ts';
-import { adminTokenHeader } from './adminToken.ts';
+import { adminTokenHeader, readAdminTokens } from './adminToken.ts';
 import { USER_FILE_BYTES_MAX, readUserText, readUserTextSync } from './userFile.ts';
 
 const ROOT = path.resolve(__dirname, '..', '..');
@@ -31,6 +31,11 @@ test.each<[string, (line: string) => Buffer]>([
     'x-walrus-admin-token': 'token',
   });
   expect(parseProperties(save('sasl.password=wört'))).toMatchObject([{ value: 'wört' }]);
+});
+
+test('a comment in a token file is no token', () => {
+  expect(readAdminTokens(fileWith('# admin token\nnew#1\n  #old\n'))).toEqual(['new#1']);
+  expect(() => readAdminTokens(fileWith('# admin token\n'))).toThrow('only comments');
 });
 
 describe.each<[string, (file: string) => Promise<string>]>([
