@@ -1,7 +1,6 @@
 /** Makes the Secrets of a cluster as a plan orders them (plan/certificates.ts). */
 import { randomBytes } from 'node:crypto';
 import { pemBlocks } from '../../base/certificates/pem.ts';
-import { deriveMetricsToken } from '../../client/io/metricsToken.ts';
 import { wantedTls } from '../api/security.ts';
 import type { WalrusCluster } from '../api/walrusCluster.ts';
 import { namesOf } from '../desired/names.ts';
@@ -34,12 +33,6 @@ export class SecretMaker {
       case 'Access': {
         const texts = { [TOKEN_KEY]: secret(), [PASSWORD_KEY]: secret() };
         await this.#secrets.writeOwn(cluster, { name: access }, texts);
-        break;
-      }
-      case 'MetricsToken': {
-        const { [TOKEN_KEY]: adminToken = '' } = await this.#read(cluster, access);
-        const texts = { [TOKEN_KEY]: deriveMetricsToken(adminToken) };
-        await this.#secrets.writeOwn(cluster, { name: namesOf(cluster).metricsToken }, texts);
         break;
       }
       case 'Authority': {

@@ -19,6 +19,7 @@ import type { SecretOrder } from '../plan/security/certificates.ts';
 import { refusal } from '../plan/children.ts';
 import type { Finding } from '../plan/step.ts';
 import { keepFirstUser } from './firstUserKeeper.ts';
+import { MetricsTokenKeeper } from './metricsTokenKeeper.ts';
 
 /** What checks a password, as the admin API takes it. */
 export type MakeVerifiers = (name: string, password: string) => unknown;
@@ -61,12 +62,14 @@ export interface SecurityKeeperOptions {
 export class SecurityKeeper {
   readonly #options: SecurityKeeperOptions;
   readonly #secrets: SecretMaker;
+  readonly #metricsToken: MetricsTokenKeeper;
   /** By the UID of the cluster. */
   readonly #given = new Map<string, Given>();
 
   constructor(options: SecurityKeeperOptions) {
     this.#options = options;
     this.#secrets = new SecretMaker(options);
+    this.#metricsToken = new MetricsTokenKeeper(options);
   }
 
   /**
@@ -87,7 +90,8 @@ export class SecurityKeeper {
     }
     const isTold = await this.#keepUser(observed);
     const hasChanged = refused.length === 0 && (orders.length > 0 || !isTold);
-    return { remarks: problems, refusals: [], hasChanged };
+    const remarks = [...problems, ...(await this.#metricsToken.keep(observed))];
+    return { remarks, refusals: [], hasChanged };
   }
 
   /** @returns what the API server refuses. */

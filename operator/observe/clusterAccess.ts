@@ -35,6 +35,7 @@ const PLAIN: AdminAccess = { tls: null, token: '' };
 interface Known {
   readonly addresses: readonly string[];
   readonly client: ClientAccess;
+  readonly token: string;
 }
 
 export class ClusterAccess {
@@ -58,6 +59,7 @@ export class ClusterAccess {
     this.#clusters.set(keyOf(cluster), {
       addresses: running.map(({ ip }) => ip),
       client: { tls: hasTls ? trust : null, credentials },
+      token,
     });
   }
 
@@ -70,6 +72,11 @@ export class ClusterAccess {
   /** @param host - The address of a pod. */
   node(host: string): AdminAccess {
     return this.#nodes.get(host) ?? PLAIN;
+  }
+
+  /** @returns '' until a pass has found it. */
+  adminToken(cluster: WalrusCluster): string {
+    return this.#clusters.get(keyOf(cluster))?.token ?? '';
   }
 
   /** @returns null until a pass has found it out. */

@@ -2,7 +2,6 @@
  * Reads the Secrets of a cluster. What is secret in them goes to ClusterAccess and nowhere else; a
  * plan gets only facts about them.
  */
-import { deriveMetricsToken } from '../../client/io/metricsToken.ts';
 import { certificateSource, hasAccessControl, wantedTls } from '../api/security.ts';
 import type { PodTls } from '../api/security.ts';
 import type { WalrusCluster } from '../api/walrusCluster.ts';
@@ -91,7 +90,7 @@ export async function readSecrets(
   present: readonly PodTls[],
 ): Promise<Secrets> {
   const wanted = wantedTls(cluster).secretName;
-  const { access, authority, bundle, metricsToken } = namesOf(cluster);
+  const { access, authority, bundle } = namesOf(cluster);
   const ofTls = [wanted, ...present.map(({ secretName }) => secretName)];
   const own = ownSecrets(cluster, present);
   const names = new Set([...ofTls, ...own].filter((name) => name !== ''));
@@ -121,9 +120,6 @@ export async function readSecrets(
     isAuthorityRetained: found.get(authority)?.ownerUid === '',
     isBundleDue: own.includes(bundle) && textOf(bundle, 'ca.crt') !== keys.ca,
     hasAccess: keys.token !== '' && textOf(access, PASSWORD_KEY) !== '',
-    isMetricsTokenDue:
-      own.includes(metricsToken) &&
-      textOf(metricsToken, TOKEN_KEY) !== deriveMetricsToken(keys.token),
     foreign: own.filter((name) => found.get(name)?.isOwn === false),
     problem: null,
   };
@@ -133,17 +129,13 @@ export async function readSecrets(
 /** The Secrets that the operator must make. */
 function ownSecrets(cluster: WalrusCluster, present: readonly PodTls[]): string[] {
   const wanted = wantedTls(cluster).secretName;
-  const { access, authority, bundle, metricsToken } = namesOf(cluster);
+  const { access, authority, bundle } = namesOf(cluster);
   const isExchanged = present.some(({ secretName }) => secretName !== '' && secretName !== wanted);
   const ofTls = [
     ...(isExchanged ? [bundle] : []),
     ...(certificateSource(cluster) === 'operator' ? [authority, wanted] : []),
   ];
-  return [
-    ...(wanted === '' ? [] : ofTls),
-    access,
-    ...(hasAccessControl(cluster) ? [metricsToken] : []),
-  ];
+  return [...(wanted === '' ? [] : ofTls), access];
 }
 
 /** Joins the CAs of several Secrets, in the same way whatever their order. */

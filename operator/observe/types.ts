@@ -232,8 +232,6 @@ export interface SecurityView {
   readonly isBundleDue: boolean;
   /** Whether the operator has a token and a password for the cluster. */
   readonly hasAccess: boolean;
-  /** Whether the token for metrics is needed, and is missing or not derived from that token. */
-  readonly isMetricsTokenDue: boolean;
   /** Secrets with names that the operator needs, and that are not its own. */
   readonly foreign: readonly string[];
   /** Why the operator cannot know; null if it does. */
@@ -297,7 +295,6 @@ export const NO_SECURITY: SecurityView = {
   certificate: null,
   authority: null,
   hasAccess: false,
-  isMetricsTokenDue: false,
   foreign: [],
   problem: null,
   isAuthorityRetained: false,

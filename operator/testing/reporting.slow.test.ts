@@ -122,8 +122,9 @@ test('a rolling restart is reported as such, not as a failure', async () => {
   const world = await settled();
   world.apply(NAME, { image: 'better' });
   const why = 'because its template has changed';
-  expect(await toldUntilSettled(world)).toEqual([
-    'InProgress: Kubernetes is applying a change',
+  // This lasts for less than a second, so the samples may miss it.
+  const brief = 'InProgress: Kubernetes is applying a change';
+  expect((await toldUntilSettled(world)).filter((told) => told !== brief)).toEqual([
     `InProgress: restarting sea-3, ${why}`,
     `InProgress: restarting sea-2, ${why}`,
     'InProgress: moving the metadata leadership away from node 1',

@@ -12,6 +12,8 @@ import type { OperatorProcess } from './world.ts';
 
 const NAME = 'sea';
 const SETTLE_MS = 300_000;
+/** Longer than a dead leader keeps its lease. */
+const TAKEOVER_MS = 20_000;
 /** In which an idle cluster has several passes. */
 const IDLE_MS = 150_000;
 const RESTART_MS = 3000;
@@ -49,6 +51,8 @@ function checkEvents(world: World): void {
 async function idle(world: World): Promise<void> {
   // What was begun when it settled ends first.
   await world.run(RESTART_MS);
+  // So does the first pass of a new leader, which gives the operator's user its password.
+  await world.run(TAKEOVER_MS);
   const before = world.writes.length;
   await world.run(IDLE_MS);
   const [write] = world.writes.slice(before);

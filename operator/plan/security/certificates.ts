@@ -33,8 +33,6 @@ interface Validity {
 /** Secrets to create or update, in this order. */
 export type SecretOrder =
   | { readonly type: 'Access' }
-  /** Derive the token for metrics from the admin token. */
-  | { readonly type: 'MetricsToken' }
   | ({ readonly type: 'Authority' } & Validity)
   /** Give the CA the retention of the volumes. */
   | { readonly type: 'Retention' }
@@ -57,7 +55,6 @@ export function secretOrders(seen: Observed): readonly SecretOrder[] {
   const isOwn = wantedTls(cluster).secretName !== '' && certificateSource(cluster) === 'operator';
   return [
     ...(security.hasAccess ? [] : [{ type: 'Access' } as const]),
-    ...(security.isMetricsTokenDue ? [{ type: 'MetricsToken' } as const] : []),
     ...retentionOrders(cluster, security),
     ...(isOwn ? certificateOrders(seen) : []),
     ...bundleOrders(seen),
