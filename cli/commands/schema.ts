@@ -14,7 +14,7 @@ import { quoted } from '../../base/text/quoting.ts';
 import { readEverything, readLatest, readSubjects } from '../../client/registry/inventory.ts';
 import { nullIfNotFound } from '../../client/registry/registryClient.ts';
 import type { RegistryClient } from '../../client/registry/registryClient.ts';
-import type { ListedVersion } from '../../client/registry/responses.ts';
+import type { ListedVersion, RegistryConfig } from '../../client/registry/responses.ts';
 import { argumentOf, integerOf, isGiven, textOf } from '../command.ts';
 import type { CommandBody, CommandContext } from '../command.ts';
 import { UsageError } from '../parsing/usageError.ts';
@@ -149,20 +149,10 @@ export const schemaConfig: CommandBody = {
   hints: REGISTRY_HINTS,
   async run(context) {
     const [subject = null] = context.args;
-    const wanted = textOf(context, 'compatibility');
     const registry = await openRegistry(context);
-    if (wanted !== undefined) {
-      const unset = subject === null ? DEFAULT_COMPATIBILITY : null;
-      const level = COMPATIBILITY_LEVELS.find((each) => each === wanted.toUpperCase()) ?? unset;
-      await registry.setLevel(subject, level);
-    }
-    const given = textOf(context, 'policy')?.toUpperCase();
-    const wantedPolicy = COMPATIBILITY_POLICIES.find((each) => each === given);
-    if (wantedPolicy !== undefined) await registry.setPolicy(subject, wantedPolicy);
+    await configure(context, registry, subject);
     const own = subject === null ? null : await registry.readConfig(subject);
-    const global = await registry.readConfig(null);
-    const level = own?.level ?? global?.level ?? DEFAULT_COMPATIBILITY;
-    const policy = own?.policy ?? global?.policy ?? 'STRICT';
+    const { level, policy } = inherited(own, await registry.readConfig(null));
     const isDefault = (own?.level ?? null) === null;
     const text = isDefault ? `${level} (the registry's default)` : level;
     const line = policy === 'STRICT' ? text : `${text}, ${policy}`;
@@ -170,3 +160,28 @@ export const schemaConfig: CommandBody = {
     return undefined;
   },
 };
+
+async function configure(
+  context: CommandContext,
+  registry: RegistryClient,
+  subject: string | null,
+): Promise<void> {
+  const wanted = textOf(context, 'compatibility')?.toUpperCase();
+  if (wanted !== undefined) {
+    const unset = subject === null ? DEFAULT_COMPATIBILITY : null;
+    await registry.setLevel(subject, COMPATIBILITY_LEVELS.find((each) => each === wanted) ?? unset);
+  }
+  const given = textOf(context, 'policy')?.toUpperCase();
+  const policy = COMPATIBILITY_POLICIES.find((each) => each === given);
+  if (policy !== undefined) await registry.setPolicy(subject, policy);
+}
+
+function inherited(
+  own: RegistryConfig | null,
+  global: RegistryConfig | null,
+): { readonly level: string; readonly policy: string } {
+  return {
+    level: own?.level ?? global?.level ?? DEFAULT_COMPATIBILITY,
+    policy: own?.policy ?? global?.policy ?? 'STRICT',
+  };
+}

@@ -31,7 +31,8 @@ export const schemaCheck: CommandBody = {
     'Imported Protobuf files are checked too, as they are on disk. In a directory, each file is named after its subject, such as orders-value.avsc, or is a Protobuf file under its import path.',
   ],
   async run(context) {
-    const [first, file] = [argumentOf(context, 0), context.args[1]];
+    const first = argumentOf(context, 0);
+    const file = context.args[1];
     const results =
       file === undefined
         ? await checkFolder(context, first)

@@ -35,11 +35,21 @@ export async function checkSchemas(
     findings.add('registry-unavailable', subjects.message);
     return;
   }
+  sortSubjects(subjects, topics, findings, isOff ? 'registry-off' : 'schemas');
+}
+
+/** @param finding - For the subjects that the topics may use. */
+function sortSubjects(
+  subjects: readonly string[],
+  topics: readonly string[],
+  findings: Findings,
+  finding: 'registry-off' | 'schemas',
+): void {
   const selected = new Set([ANY_TOPIC, ...topics]);
   for (const subject of subjects) {
     const topic = topicUsing(subject);
     if (topic === null) findings.add('other-subjects', quoted(subject));
-    else if (selected.has(topic)) findings.add(isOff ? 'registry-off' : 'schemas', subject);
+    else if (selected.has(topic)) findings.add(finding, subject);
   }
 }
 

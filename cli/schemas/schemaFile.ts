@@ -88,8 +88,7 @@ export async function readSchemaFile(
   if (schemaType !== 'PROTOBUF') return { schema, schemaType, references: given };
   const directories = context.flags.get('import-path') ?? [directory];
   const imports = new Imports({ context, registry, action, directories }, given);
-  const definition = await imports.define(schema, []);
-  return imports.unregistered.length === 0 ? definition : imports.withUnregistered(definition);
+  return imports.withUnregistered(await imports.define(schema, []));
 }
 
 async function readText({ isAtPrompt }: CommandContext, file: string): Promise<string> {
@@ -120,7 +119,7 @@ interface ImportOptions {
 /** An imported file gets the subject that Confluent's serializers give it: its import path. */
 class Imports {
   /** The files that differ from their subject's versions, or import such a file. */
-  readonly unregistered: NamedText[] = [];
+  readonly #unregistered: NamedText[] = [];
   readonly #options: ImportOptions;
   /** null: it is unregistered. */
   readonly #known: Map<string, SchemaReference | null>;
@@ -140,8 +139,9 @@ class Imports {
 
   /** An unregistered file has no references of its own, so the schema gets them all. */
   withUnregistered(definition: SchemaDefinition): CheckedSchema {
+    if (this.#unregistered.length === 0) return definition;
     const references = [...this.#known.values()].filter((each) => each !== null);
-    return { ...definition, references, unregistered: this.unregistered };
+    return { ...definition, references, unregistered: this.#unregistered };
   }
 
   #importsOf(schema: string): string[] {
@@ -161,7 +161,7 @@ class Imports {
     const isWhole = this.#importsOf(schema.schema).every((each) => this.#known.get(each) !== null);
     let found = isWhole ? await registry.lookUp(name, schema).catch(nullIfNotFound) : null;
     if (found === null && action === 'check') {
-      this.unregistered.push({ name, text: schema.schema });
+      this.#unregistered.push({ name, text: schema.schema });
       return null;
     }
     if (found === null && action === 'register') {

@@ -27,7 +27,8 @@ export function listSchemaFolder(directory: string): SchemaFolder {
     const type = typeOfFile(each);
     if (type === undefined) continue;
     const subject = subjectOf(each, type);
-    const [file, other] = [path.join(directory, each), files.get(subject)];
+    const file = path.join(directory, each);
+    const other = files.get(subject);
     if (other !== undefined) throw new UsageError(`${other} and ${file} have the same subject`);
     files.set(subject, file);
   }

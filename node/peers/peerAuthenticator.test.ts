@@ -68,7 +68,8 @@ async function startPair(setups: readonly [Setup, Setup]) {
     await transport.listen(`node${id}`, 6000);
     return Object.assign(state, { transport, address });
   };
-  const [a, b] = [await start(1, setups[0]), await start(2, setups[1])];
+  const a = await start(1, setups[0]);
+  const b = await start(2, setups[1]);
   /** Whether a message arrives from a to b, and from b to a. */
   const exchange = (): boolean[] => {
     a.transport.send(b.address, [encodeUtf8('from a')]);

@@ -14,7 +14,7 @@ interface Shape {
 }
 
 const digitsOf = (maxLength: number): fc.Arbitrary<string> =>
-  fc.string({ unit: fc.constantFrom(...'0123456789'), minLength: 1, maxLength, size: 'max' });
+  fc.string({ unit: fc.nat(9).map(String), minLength: 1, maxLength, size: 'max' });
 const INTEGERS = fc.tuple(fc.constantFrom('', '-'), digitsOf(20)).map(([sign, digits]) => {
   return String(BigInt(sign + digits));
 });

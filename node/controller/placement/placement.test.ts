@@ -88,7 +88,9 @@ describe('choosePlacement()', () => {
 
   test('keeps a degraded node as a follower only if it is alone in its zone', () => {
     const placed = (zones: string) => {
-      const nodes = [...zones].map((zone, at) => candidate(at + 1, { zone, isDraining: at === 0 }));
+      const nodes = Array.from(zones, (zone, at) =>
+        candidate(at + 1, { zone, isDraining: at === 0 }),
+      );
       const { leader, ensemble } = choosePlacement(nodes, THREE, avoid(4));
       const isFinal = !isBetterEnsemblePossible(nodes, ensemble, THREE);
       return { leader: leader.nodeId, members: ids(ensemble), isFinal };

@@ -221,7 +221,8 @@ test('a token works on every node until the password changes', async () => {
 
 test('signing out ends one token on every node, and its tail', async () => {
   http.allow('ann', [topic('Read')]);
-  const [first, second] = [await authenticate('ann'), await authenticate('ann')];
+  const first = await authenticate('ann');
+  const second = await authenticate('ann');
   const tail = http.open('GET /topics/orders/tail', {}, first);
   await http.run(100);
   await http.ok('DELETE /session', {}, first);

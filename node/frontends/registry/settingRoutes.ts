@@ -26,8 +26,9 @@ const HANDLERS: Readonly<Record<string, SettingHandler>> = {
       ...(hasPolicy && { compatibilityPolicy: shown.policy }),
     };
   },
-  'PUT /config': async ({ schemaChanges, principal, body: readBody }, subject) => {
-    const body = readBody();
+  'PUT /config': async (call, subject) => {
+    const { schemaChanges, principal } = call;
+    const body = call.body();
     const unsupported = Object.keys(body).find(
       (it) => !SUPPORTED.includes(it) && !isBlank(body[it]),
     );

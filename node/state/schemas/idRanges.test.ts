@@ -42,6 +42,13 @@ function copy(from: MutableMetadata, to: MutableMetadata): void {
   }
 }
 
+function derive(from: MutableMetadata, random: Random, isRestored: boolean): MutableMetadata {
+  const added = newCluster(random, from.featureLevel);
+  copy(from, added);
+  if (isRestored) added.schemas.nextId = drawNextId(from.schemas, randomHex(random, 16));
+  return added;
+}
+
 test.each([
   { level: FEATURE_LEVEL_MAX, stepCount: 300 },
   { level: 9, stepCount: 20 },
@@ -52,15 +59,10 @@ test.each([
     register(first, random);
     const clusters = [first];
     for (let step = 0; step < stepCount; step += 1) {
-      const [one, other] = [pick(random, clusters), pick(random, clusters)];
+      const one = pick(random, clusters);
       const kind = between(random, 0, 20);
-      if (kind < 2) {
-        const added = newCluster(random, level);
-        copy(one, added);
-        const isRestored = kind === 0 && level === FEATURE_LEVEL_MAX;
-        if (isRestored) added.schemas.nextId = drawNextId(one.schemas, randomHex(random, 16));
-        clusters.push(added);
-      } else if (kind < 8) copy(one, other);
+      if (kind < 2) clusters.push(derive(one, random, kind === 0 && level === FEATURE_LEVEL_MAX));
+      else if (kind < 8) copy(one, pick(random, clusters));
       else register(one, random);
     }
     for (const each of clusters) copy(each, first);

@@ -49,9 +49,9 @@ export function interpretOptions(
     if (standard.length > 0) setOptions(owner, standard, place, tolerate);
   }
   for (const { owner, place, statements } of owners) {
-    if (statements.some(({ name }) => name.some((part) => part.isExtension)))
-      for (const each of setOptions(owner, statements, place, tolerate))
-        if (each.name[0]?.isExtension) undeclared.push(printUndeclared(place.description, each));
+    if (!statements.some(({ name }) => name.some((part) => part.isExtension))) continue;
+    for (const each of setOptions(owner, statements, place, tolerate))
+      if (each.name[0]?.isExtension) undeclared.push(printUndeclared(place.description, each));
   }
   for (const [proto, literal] of parsed.defaults) {
     const field = file.declarations.get(proto);
