@@ -134,9 +134,8 @@ export class Applier {
     this.#log(cluster, 'writing down', annotations);
     const metadata = { annotations, resourceVersion };
     if (storedDefaults.length === 0) return await this.#merge(KIND, cluster.metadata, { metadata });
-    this.#log(cluster, 'removing TLS modes that an earlier CRD has filled in', {
-      ports: storedDefaults.join(),
-    });
+    const ports = storedDefaults.join();
+    this.#log(cluster, 'removing TLS modes that an earlier CRD has filled in', { ports });
     const tls = Object.fromEntries(storedDefaults.map((port) => [port, null]));
     return await this.#merge(KIND, cluster.metadata, { metadata, spec: { security: { tls } } });
   }
@@ -439,17 +438,9 @@ export class Applier {
     options: { propagationPolicy?: 'Orphan'; gracePeriodSeconds?: 0 } = {},
   ): Promise<void> {
     try {
-      await this.#request({
-        method: 'DELETE',
-        path,
-        body: {
-          apiVersion: 'v1',
-          kind: 'DeleteOptions',
-          preconditions,
-          propagationPolicy: 'Background',
-          ...options,
-        },
-      });
+      const defaults = { apiVersion: 'v1', kind: 'DeleteOptions', propagationPolicy: 'Background' };
+      const body = { ...defaults, preconditions, ...options };
+      await this.#request({ method: 'DELETE', path, body });
     } catch (error) {
       if (!isKubeError(error, 404)) throw error;
     }

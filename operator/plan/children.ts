@@ -5,7 +5,7 @@ import { FIRST_ORDINAL } from '../desired/names.ts';
 import { isMarked, unmarked } from '../desired/object.ts';
 import { BUDGET_KIND } from '../desired/policies.ts';
 import type { Desired, KubernetesObject } from '../desired/types.ts';
-import { placesHeld } from '../observe/members.ts';
+import { placesHeld } from './members.ts';
 import type { ChildView, Observed } from '../observe/types.ts';
 import { answerOf } from './answers.ts';
 import type { Answers } from './answers.ts';

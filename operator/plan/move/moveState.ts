@@ -4,7 +4,7 @@
  */
 import { isMoving, requestedMove } from '../../api/move.ts';
 import { isSameVolume, newVolumeOf, wantedVolume } from '../../desired/newVolume.ts';
-import { placesKept } from '../../observe/members.ts';
+import { placesKept } from '../members.ts';
 import type { ClaimView, Observed } from '../../observe/types.ts';
 
 /** The limit of `spec.replicas` and `status.nodes`. */

@@ -1,5 +1,5 @@
 /** Reports members that have joined from outside the StatefulSet. Pure. */
-import { foreignMembers } from '../../observe/members.ts';
+import { foreignMembers } from '../members.ts';
 import type { Situation } from '../situation.ts';
 import type { Step } from '../step.ts';
 

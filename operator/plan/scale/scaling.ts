@@ -5,7 +5,7 @@
 import { isMoving } from '../../api/move.ts';
 import { isManagedByHost } from '../../api/placement.ts';
 import { FIRST_ORDINAL } from '../../desired/names.ts';
-import { foreignMembers, placesKept } from '../../observe/members.ts';
+import { foreignMembers, placesKept } from '../members.ts';
 import type { StatefulSetView } from '../../observe/types.ts';
 import { whyDown } from '../causes.ts';
 import { wantedNodes } from '../move/moveState.ts';

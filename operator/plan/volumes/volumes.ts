@@ -9,7 +9,7 @@ import { FIRST_ORDINAL } from '../../desired/names.ts';
 import { isSameVolume, newVolumeOf, wantedVolume, withNewVolume } from '../../desired/newVolume.ts';
 import type { NewVolume } from '../../desired/newVolume.ts';
 import { compareAmounts } from '../../desired/quantity.ts';
-import { placesHeld } from '../../observe/members.ts';
+import { placesHeld } from '../members.ts';
 import { isSmaller } from '../../observe/types.ts';
 import type { ClaimView, Observed, StatefulSetView } from '../../observe/types.ts';
 import { hasFullDisk, whyFull } from './disks.ts';

@@ -1,7 +1,7 @@
 /** Which members and volumes are the operator's, and so how many pods a cluster needs. Pure. */
 import type { MemberStatus } from '../../protocol/admin/types.ts';
 import { PEER_PORT, nodeHost, podName } from '../desired/names.ts';
-import type { Observed } from './types.ts';
+import type { Observed } from '../observe/types.ts';
 
 type Seen = Pick<Observed, 'cluster' | 'pods' | 'claims' | 'admin'>;
 
