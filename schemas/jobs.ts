@@ -57,6 +57,7 @@ function analyze(tools: JobTools, submission: Submission): ReturnType<SchemaJobs
   return {
     fingerprint: content.slice(0, CONTENT_DIGIT_COUNT) + rest.slice(CONTENT_DIGIT_COUNT),
     firstFingerprint,
+    textHash: hashOf(tools, firstFingerprint + text),
     isPrinted: text !== schema,
     packed: tools.deflate(encodeUtf8(JSON.stringify(stored))),
   };

@@ -139,7 +139,7 @@ export const FEATURES = {
   explicitAnonymousAcls: 10,
   /** New schema ids continue at a random place, which an imported id does not move. */
   schemaIdRanges: 10,
-  /** Fingerprints of version 2, and a subject's compatibility policy. */
+  /** Fingerprints of version 2, a subject's compatibility policy, and ids for spellings. */
   preciseSchemas: 10,
 } as const;
 

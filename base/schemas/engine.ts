@@ -41,6 +41,8 @@ export interface Analysis {
   readonly fingerprint: string;
   /** Version 1, which lacks Protobuf's undeclared options and indexes. Most schemas have none. */
   readonly firstFingerprint: string;
+  /** Differs for each spelling. */
+  readonly textHash: string;
   /** Whether it was printed from a descriptor. */
   readonly isPrinted: boolean;
   readonly packed: Uint8Array;

@@ -15,7 +15,7 @@ import { quoted } from '../../../base/text/quoting.ts';
 import type { LogIndex } from '../../../base/units.ts';
 import type { Caller } from '../../security/authorizer.ts';
 import { showVersion } from '../../state/schemas/checks.ts';
-import type { SchemaContent, StoredVersion } from '../../state/schemas/fields.ts';
+import type { Registration, SchemaContent, StoredVersion } from '../../state/schemas/fields.ts';
 import type { Schemas } from '../../state/schemas/schemaTable.ts';
 import type { RegistryBackend } from './registryBackend.ts';
 import type { SchemaAccess } from './schemaAccess.ts';
@@ -27,6 +27,7 @@ const LATEST = -1;
 /** A parsed schema, which need not be stored. */
 export interface Candidate {
   readonly content: SchemaContent;
+  readonly textHash: string;
   readonly unregistered: readonly NamedText[];
   /** Whether it is the text of a Protobuf schema, and not a descriptor. */
   readonly isProtobufText: boolean;
@@ -79,6 +80,7 @@ export async function analyze(
     : analysis.fingerprint;
   return {
     content: { format, fingerprint, guid: fingerprint, references, packed: analysis.packed },
+    textHash: analysis.textHash,
     unregistered,
     isProtobufText: isProtobuf && !analysis.isPrinted,
     readAt,
@@ -100,6 +102,24 @@ async function chooseFingerprint(
   if (isSame) return firstFingerprint;
   // Only the stored one has undeclared options, so both versions give this one the same digits.
   return fingerprint === firstFingerprint ? [...fingerprint].reverse().join('') : fingerprint;
+}
+
+/**
+ * Whoever gets an id can read its text and comments. So a caller shares the id of an equal schema
+ * only if it may read that one, or has sent the same text.
+ * @param access - null while ACLs are not enforced.
+ */
+export function planRegistration(
+  { table, metadata }: RegistryBackend,
+  { content, textHash }: Candidate,
+  access: SchemaAccess | null,
+): Registration {
+  if (access === null || !supports(metadata, 'preciseSchemas'))
+    return { type: 'Register', content };
+  const equal = table.listByFingerprint(content.fingerprint);
+  const readable = equal.find(({ id }) => access.allowsId(table, id));
+  const { guid = textHash, packed = content.packed } = readable ?? {};
+  return { type: 'RegisterText', content: { ...content, guid, packed } };
 }
 
 /** A reference can be deleted while a job waits for its turn. */

@@ -26,10 +26,17 @@ import { mustDrawIds, planMove } from '../../state/schemas/idRanges.ts';
 import { GLOBAL } from '../../state/schemas/schemaTable.ts';
 import type { Schemas } from '../../state/schemas/schemaTable.ts';
 import { Service } from '../service.ts';
-import { analyze, findIncompatibilities, findSame, listVisible } from './candidates.ts';
+import {
+  analyze,
+  findIncompatibilities,
+  findSame,
+  listVisible,
+  planRegistration,
+} from './candidates.ts';
 import type { Candidate } from './candidates.ts';
 import type { RegistryBackend } from './registryBackend.ts';
 import { SchemaAccess, onSubject } from './schemaAccess.ts';
+import { chooseOwner } from './shares.ts';
 import { parseGuid } from './storedSchemas.ts';
 import { pickVersion } from './versionSelection.ts';
 import type { VersionSelector } from './versionSelection.ts';
@@ -74,12 +81,17 @@ export class SchemaChangeService extends Service {
     const audited = this.#authorize(principal, 'RegisterSchema', onSubject('Write', subject));
     const attempt = async (): Promise<Registered> => {
       const candidate = await analyze(registry, definition, { caller, access, isLenient: false });
-      return findKnown(candidate) ?? (await this.#add(principal, subject, candidate));
+      return findKnown(candidate) ?? (await this.#add(principal, subject, candidate, access));
     };
     return await audited(() => registry.change(subject, attempt), showSubject(subject));
   }
 
-  async #add(principal: Principal, subject: string, candidate: Candidate): Promise<Registered> {
+  async #add(
+    principal: Principal,
+    subject: string,
+    candidate: Candidate,
+    access: SchemaAccess,
+  ): Promise<Registered> {
     const registry = this.#registry;
     this.#checkRegistrable(subject);
     const level = registry.table.compatibilityOf(subject);
@@ -92,8 +104,8 @@ export class SchemaChangeService extends Service {
         `Schema being registered is incompatible with an earlier schema of ${showSubject(subject)}, whose level is ${level}. ${problems.join('. ')}`,
       );
     if (mustDrawIds(registry.metadata)) await this.#moveIdsAwayFrom(0);
-    const { content, readAt } = candidate;
-    const stored = await this.#propose(principal, subject, { type: 'Register', content }, readAt);
+    const change = planRegistration(registry, candidate, this.guard.isEnforced ? access : null);
+    const stored = await this.#propose(principal, subject, change, candidate.readAt);
     assert(stored.type === 'SchemaVersion', 'A registration returns its version');
     return stored;
   }
@@ -298,7 +310,9 @@ export class SchemaChangeService extends Service {
     readAt: LogIndex = this.#registry.metadata.lastApplied,
   ): Promise<ApplyValue> {
     const isExempt = change.type === 'Import' || this.guard.permits(principal, ADMINISTER);
-    const owner = isExempt ? '' : principal.caller.user;
+    const owner = isExempt
+      ? ''
+      : chooseOwner(this.#registry.metadata, subject, principal.caller.user);
     return this.#registry.propose({ type: 'AlterSubject', subject, owner, readAt, change });
   }
 }

@@ -10,7 +10,7 @@ const KEPT_LENGTH_MAX = 4 * MIB;
 
 export class SerializedSchemas {
   readonly #backend: RegistryBackend;
-  /** By fingerprint, the oldest first. */
+  /** By id and fingerprint, the oldest first. */
   readonly #kept = new Map<string, string>();
   #keptLength = 0;
 
@@ -20,7 +20,8 @@ export class SerializedSchemas {
 
   async get(caller: Caller, stored: StoredSchema): Promise<string> {
     const { id, fingerprint } = stored;
-    const kept = this.#kept.get(fingerprint);
+    const key = `${id} ${fingerprint}`;
+    const kept = this.#kept.get(key);
     if (kept !== undefined) return kept;
     const serialized = await this.#backend.run(caller, 'serialize', () => {
       const { table } = this.#backend;
@@ -28,13 +29,13 @@ export class SerializedSchemas {
       if (!table.schemas.has(id)) throw registryError('SchemaNotFound', `Schema ${id} not found`);
       return withClosure(table, stored);
     });
-    if (!this.#kept.has(fingerprint)) this.#keep(fingerprint, serialized);
+    if (!this.#kept.has(key)) this.#keep(key, serialized);
     return serialized;
   }
 
-  #keep(fingerprint: string, serialized: string): void {
-    this.#kept.set(fingerprint, serialized);
-    this.#keptLength += fingerprint.length + serialized.length;
+  #keep(newKey: string, serialized: string): void {
+    this.#kept.set(newKey, serialized);
+    this.#keptLength += newKey.length + serialized.length;
     for (const [key, value] of this.#kept) {
       if (this.#keptLength <= KEPT_LENGTH_MAX) return;
       this.#kept.delete(key);

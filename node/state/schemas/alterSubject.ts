@@ -23,6 +23,7 @@ export function alterSubject(
   const subject: Subject = { ...(schemas.subjects.get(name) ?? empty), changedAt };
   switch (change.type) {
     case 'Register':
+    case 'RegisterText':
     case 'Import':
       return storeVersion(state, subject, change, owner);
     case 'Delete':
@@ -45,7 +46,7 @@ export function alterSubject(
 function storeVersion(
   state: MutableMetadata,
   subject: Subject,
-  change: Extract<SubjectChange, { readonly type: 'Register' | 'Import' }>,
+  change: Extract<SubjectChange, { readonly content: unknown }>,
   owner: string,
 ): ApplyResult {
   const { schemas } = state;
@@ -55,7 +56,7 @@ function storeVersion(
       ? { version: change.version, id: change.id, isDeleted: change.isDeleted }
       : {
           version: (subject.versions.at(-1)?.version ?? 0) + 1,
-          id: schemas.findByFingerprint(content.fingerprint)?.id ?? schemas.findFreeId(),
+          id: schemas.findShared(change)?.id ?? schemas.findFreeId(),
           isDeleted: false,
         };
   const { id, version } = stored;

@@ -19,12 +19,19 @@ import type { Schemas } from './schemaTable.ts';
 type Alteration = CommandOf<'AlterSubject'>;
 type ChangeOf<Type> = Extract<SubjectChange, { readonly type: Type }>;
 
+/** The changes that feature level 9 lacks, as errors name them. */
+const LATER_CHANGES: Partial<Record<SubjectChange['type'], string>> = {
+  SetPolicy: 'A policy',
+  RegisterText: 'An id for a spelling',
+};
+
 /** Returns why a command must be rejected, or null. CONFLICT means: read again, and repeat it. */
 export function findProblem(metadata: Metadata, command: Alteration): WalrusError | null {
   const { schemas } = metadata;
   const { subject, change } = command;
-  if (change.type === 'SetPolicy' && !supports(metadata, 'preciseSchemas'))
-    return new WalrusError('FEATURE_UNAVAILABLE', `A policy ${needsLevelOf('preciseSchemas')}`);
+  const later = LATER_CHANGES[change.type];
+  if (later !== undefined && !supports(metadata, 'preciseSchemas'))
+    return new WalrusError('FEATURE_UNAVAILABLE', `${later} ${needsLevelOf('preciseSchemas')}`);
   const isSetting = !('content' in change) && change.type !== 'Delete';
   const invalid = isSetting && subject === GLOBAL ? null : subjectProblem(subject);
   if (invalid !== null) return registryError('InvalidSubject', `Invalid subject: ${invalid}`);
@@ -103,7 +110,8 @@ function checkSpace(metadata: Metadata, command: Alteration): WalrusError | null
   const shareBytes = maxUserSchemaBytesAt(metadata);
   if (owner === '' || (schemas.bytesByOwner.get(owner) ?? 0) + addedBytes <= shareBytes)
     return null;
-  return full(`user ${owner} has reached its share of the registry, ${sizeText(shareBytes)}`);
+  const kind = owner.endsWith('*') ? 'team' : 'user';
+  return full(`${kind} ${owner} has reached its share of the registry, ${sizeText(shareBytes)}`);
 }
 
 function measureGrowth(
@@ -116,9 +124,7 @@ function measureGrowth(
   const isImport = change.type === 'Import';
   if (isImport && schemas.findVersion({ subject, version: change.version }) !== undefined)
     return { addsVersion: false, addedBytes: 0 };
-  const known = isImport
-    ? schemas.schemas.get(change.id)
-    : schemas.findByFingerprint(change.content.fingerprint);
+  const known = isImport ? schemas.schemas.get(change.id) : schemas.findShared(change);
   const contentBytes = known === undefined ? schemaBytes(change.content) : 0;
   return { addsVersion: true, addedBytes: ownBytes + VERSION_BYTES + contentBytes };
 }

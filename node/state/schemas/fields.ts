@@ -43,7 +43,7 @@ const CONTENT_FIELDS = {
 const CONTENT = struct(CONTENT_FIELDS);
 export type SchemaContent = ValueOf<typeof CONTENT>;
 
-/** `owner` is the user whose share it counts against; '' for an administrator. */
+/** `owner` is the user or team whose share it counts against; '' for an administrator. */
 export const STORED_SCHEMA = struct({ id: u32, owner: text, ...CONTENT_FIELDS });
 export type StoredSchema = ValueOf<typeof STORED_SCHEMA>;
 
@@ -74,10 +74,13 @@ const CHANGE = variants(
     SetCompatibility: { compatibility: nullable(COMPATIBILITY) },
     SetMode: { mode: nullable(MODE) },
     SetPolicy: { policy: nullable(POLICY) },
+    /** As Register, but it shares only the id of a schema that also has the same text. */
+    RegisterText: { content: CONTENT },
   },
   'a change of a subject',
 );
 export type SubjectChange = ValueOf<typeof CHANGE>;
+export type Registration = Extract<SubjectChange, { readonly type: 'Register' | 'RegisterText' }>;
 
 export const SCHEMA_COMMAND_FIELDS = {
   AlterSubject: struct({ subject: text, owner: text, readAt: LOG_INDEX, change: CHANGE }),

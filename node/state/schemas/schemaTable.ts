@@ -5,6 +5,7 @@
  * - Every reference names a version that exists.
  */
 import { assert, assertDefined } from '../../../base/assert.ts';
+import { bytesEqual } from '../../../base/binary/bytes.ts';
 import { visitEach } from '../../../base/scheduling/sliced.ts';
 import type { Sliced } from '../../../base/scheduling/sliced.ts';
 import { DEFAULT_COMPATIBILITY } from '../../../base/schemas/types.ts';
@@ -15,7 +16,13 @@ import type {
 } from '../../../base/schemas/types.ts';
 import { logIndex } from '../../../base/units.ts';
 import type { LogIndex } from '../../../base/units.ts';
-import type { SchemaContent, StoredSchema, StoredVersion, Subject } from './fields.ts';
+import type {
+  Registration,
+  SchemaContent,
+  StoredSchema,
+  StoredVersion,
+  Subject,
+} from './fields.ts';
 import { MultiMap } from './multiMap.ts';
 
 /** The name under which the global settings are stored. */
@@ -94,6 +101,19 @@ export class SchemaTable {
   /** An import can bring one schema under several ids. This returns the lowest. */
   findByFingerprint(fingerprint: string): StoredSchema | undefined {
     return this.#lowest(this.#idsByFingerprint.get(fingerprint));
+  }
+
+  /** All spellings of a schema, by id. */
+  listByFingerprint(fingerprint: string): StoredSchema[] {
+    const ids = [...this.#idsByFingerprint.get(fingerprint)].sort((a, b) => a - b);
+    return ids.map((id) => this.schema(id));
+  }
+
+  /** Returns the schema whose id a registration gets; undefined if it gets a new one. */
+  findShared({ type, content }: Registration): StoredSchema | undefined {
+    return this.listByFingerprint(content.fingerprint).find(
+      ({ packed }) => type === 'Register' || bytesEqual(packed, content.packed),
+    );
   }
 
   findByGuid(guid: string): StoredSchema | undefined {

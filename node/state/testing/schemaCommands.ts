@@ -21,7 +21,7 @@ const content = fc.record({
 });
 
 export const aSubjectChange: fc.Arbitrary<SubjectChange> = fc.oneof(
-  fc.record({ type: fc.constant('Register' as const), content }),
+  fc.record({ type: fc.constantFrom('Register' as const, 'RegisterText' as const), content }),
   fc.record({
     type: fc.constant('Import' as const),
     version: u32,
@@ -70,7 +70,7 @@ export function drawAlteration(
   const version = between(random, 1, 3);
   const change = pick<SubjectChange>(random, [
     { type: 'Register', content: drawn },
-    { type: 'Register', content: drawn },
+    { type: 'RegisterText', content: { ...drawn, packed: Uint8Array.of(version) } },
     {
       type: 'Import',
       version,
