@@ -101,7 +101,7 @@ async function chooseFingerprint(
     (await analyzeStored(stored.packed)).fingerprint === fingerprint;
   if (isSame) return firstFingerprint;
   // Only the stored one has undeclared options, so both versions give this one the same digits.
-  return fingerprint === firstFingerprint ? [...fingerprint].reverse().join('') : fingerprint;
+  return fingerprint === firstFingerprint ? fingerprint.split('').reverse().join('') : fingerprint;
 }
 
 /**

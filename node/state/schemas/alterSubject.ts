@@ -90,10 +90,10 @@ function afterDeletion(
 }
 
 function withPolicy(
-  { policy: _, ...subject }: Subject,
+  { name, owner, changedAt, compatibility, mode, versions }: Subject,
   policy: CompatibilityPolicy | null,
 ): Subject {
-  return policy === null ? subject : { ...subject, policy };
+  return { name, owner, changedAt, compatibility, mode, versions, ...(policy && { policy }) };
 }
 
 export function moveSchemaIds(

@@ -173,9 +173,7 @@ export class SchemaTable {
       if (!this.#subjectsById.has(id)) this.#removeSchema(id);
     }
     if (before !== undefined) this.#charge(before.owner, -subjectBytes(before));
-    const setting = subject.compatibility ?? subject.mode ?? subject.policy;
-    const isEmpty = versions.length === 0 && setting === undefined;
-    if (isEmpty && name !== GLOBAL) {
+    if (isEmpty(subject) && name !== GLOBAL) {
       this.#subjects.delete(name);
       return;
     }
@@ -218,6 +216,10 @@ export class SchemaTable {
   #lowest(ids: Iterable<number>): StoredSchema | undefined {
     return this.#schemas.get([...ids].reduce((a, b) => Math.min(a, b), Infinity));
   }
+}
+
+function isEmpty({ versions, compatibility, mode, policy }: Subject): boolean {
+  return versions.length === 0 && (compatibility ?? mode ?? policy) === undefined;
 }
 
 export type Schemas = Readonly<Omit<SchemaTable, 'addSchema' | 'putSubject'>>;
