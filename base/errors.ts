@@ -153,3 +153,13 @@ export function isWalrusError(
 export function messageOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }
+
+/**
+ * The code of the cause of a failure: `details.cause` if its own code only says that the outcome is
+ * unknown.
+ */
+export function causeCodeOf({ code, details }: WalrusError): ErrorCode {
+  const { cause } = details;
+  const isKnown = typeof cause === 'string' && Object.hasOwn(ERROR_CODES, cause);
+  return isKnown ? (cause as ErrorCode) : code;
+}

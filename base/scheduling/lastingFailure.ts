@@ -3,8 +3,8 @@
  * that somebody has to fix is more important than one that passes on its own. So a full disk is
  * never reported as a change of leaders or a missing answer.
  */
-import { ERROR_CODES, WalrusError } from '../errors.ts';
-import type { ErrorCode } from '../errors.ts';
+import { WalrusError, causeCodeOf } from '../errors.ts';
+import type { ERROR_CODES, ErrorCode } from '../errors.ts';
 
 /** How much a failure says about the cause of a problem. */
 const RANK = {
@@ -57,16 +57,6 @@ const CONSEQUENCES = {
 } as const satisfies Partial<Record<ErrorCode, number>>;
 
 const RANKS: Readonly<Partial<Record<ErrorCode, number>>> = { ...RETRIABLE_RANKS, ...CONSEQUENCES };
-
-/**
- * The code of the cause of a failure: `details.cause` if its own code only says that the outcome is
- * unknown.
- */
-export function causeCodeOf({ code, details }: WalrusError): ErrorCode {
-  const { cause } = details;
-  const isKnown = typeof cause === 'string' && Object.hasOwn(ERROR_CODES, cause);
-  return isKnown ? (cause as ErrorCode) : code;
-}
 
 function rankOf(error: WalrusError): number {
   return RANKS[causeCodeOf(error)] ?? RANK.final;

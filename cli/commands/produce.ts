@@ -1,7 +1,7 @@
 /** `walrus produce`: sends lines of standard input or of files, or whole files, as records. */
 import fs from 'node:fs';
 import { unknownSizeAdvice } from '../../base/net/frameLimit.ts';
-import { causeCodeOf } from '../../base/scheduling/lastingFailure.ts';
+import { causeCodeOf } from '../../base/errors.ts';
 import { WalrusError, isWalrusError } from '../../client/index.ts';
 import type { Acks, Compression, Producer, ProducerCounts } from '../../client/index.ts';
 import type { CommandBody, CommandContext, Given } from '../command.ts';

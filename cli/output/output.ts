@@ -1,7 +1,6 @@
 /** The output of a command: results on stdout, everything else on stderr, as text or as JSON. */
-import { isWalrusError, messageOf } from '../../base/errors.ts';
+import { causeCodeOf, isWalrusError, messageOf } from '../../base/errors.ts';
 import type { ErrorCode, ErrorDetails } from '../../base/errors.ts';
-import { causeCodeOf } from '../../base/scheduling/lastingFailure.ts';
 import { escapeControls } from '../../base/text/quoting.ts';
 import { UsageError } from '../parsing/usageError.ts';
 

@@ -1,6 +1,6 @@
 /** Tells the user when writes or reads stall, long before they time out. */
 import type { WalrusError } from '../../base/errors.ts';
-import { causeCodeOf } from '../../base/scheduling/lastingFailure.ts';
+import { causeCodeOf } from '../../base/errors.ts';
 import type { Output } from './output.ts';
 
 const CHECK_MS = 1000;

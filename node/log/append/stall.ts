@@ -1,6 +1,5 @@
 /** How long batches wait for a partition that accepts none, and what their producers are told. */
-import { WalrusError } from '../../../base/errors.ts';
-import { causeCodeOf } from '../../../base/scheduling/lastingFailure.ts';
+import { WalrusError, causeCodeOf } from '../../../base/errors.ts';
 import type { PartitionName } from '../router.ts';
 
 /**
