@@ -14,7 +14,9 @@ import { readSchemaFile, typeOfFile } from './schemaFile.ts';
 /** The files by subject. */
 export type SchemaFolder = ReadonlyMap<string, string>;
 
-/** A file is named after its subject. Any other Protobuf file has its import path as the subject. */
+/**
+ * A file is named after its subject. Any other Protobuf file has its import path as the subject.
+ */
 export function listSchemaFolder(directory: string): SchemaFolder {
   if (fs.statSync(directory, { throwIfNoEntry: false })?.isDirectory() !== true)
     throw new UsageError(

@@ -1,6 +1,7 @@
 /**
- * Keeps a group's commits behind the records that the same client has sent. Nothing says which input
- * a sent record stems from, so input is safe to commit once all that was sent before its end is stored.
+ * Keeps a group's commits behind the records that the same client has sent. Nothing says which
+ * input a sent record stems from, so input is safe to commit once all that was sent before its end
+ * is stored.
  *
  * A failed send holds commits back until the program has got the error and has dismissed it: its
  * loop asks for the next record, or it commits explicitly. A new loop instead repeats the input.
@@ -13,8 +14,8 @@ import type { ClientWorld } from '../world.ts';
 import type { Cursor } from './cursor.ts';
 
 /**
- * How long a rebalance or a closing consumer waits for sent records. That outlasts a failover. After
- * it, the next owner repeats their input.
+ * How long a rebalance or a closing consumer waits for sent records. That outlasts a failover.
+ * After it, the next owner repeats their input.
  */
 const LAST_COMMIT_WAIT_MS = 10_000;
 

@@ -166,8 +166,8 @@ export class Consumer<Value = Buffer, Key = Buffer> {
 
   /**
    * Commits offsets, by default the positions: inside a loop, they are past its current record. The
-   * group's last commit wins, and offsets may move backward. It first waits for the records that the
-   * client's producers have buffered.
+   * group's last commit wins, and offsets may move backward. It first waits for the records that
+   * the client's producers have buffered.
    * @param positions - The next record to read of each partition.
    * @throws {WalrusError} INVALID_CONFIG without a group; the failure of a sent record.
    */

@@ -21,8 +21,8 @@ export interface Cursor {
   /** The first record that the program has not finished. */
   done: Offset;
   /**
-   * What `done` was when all records that the client had sent were stored (commitBarrier.ts). A seek
-   * replaces the object, so that a wait from before it has no effect.
+   * What `done` was when all records that the client had sent were stored (commitBarrier.ts). A
+   * seek replaces the object, so that a wait from before it has no effect.
    */
   safe: { offset: Offset };
   /** The first record that no commit covers. An aborted transaction returns here. */

@@ -50,9 +50,9 @@ export async function authenticate(
 
 /**
  * Returns the current password.
- * @throws {WalrusError} CONNECTION_FAILED if the function fails. That is worth a retry, since a secret
- *   store may be down, unless the function's own error says otherwise. Then, and for an empty
- *   password, AUTHENTICATION_FAILED.
+ * @throws {WalrusError} CONNECTION_FAILED if the function fails. That is worth a retry, since a
+ * secret store may be down, unless the function's own error says otherwise. Then, and for an empty
+ * password, AUTHENTICATION_FAILED.
  */
 export async function passwordOf(password: UserPassword['password']): Promise<string> {
   try {

@@ -11,8 +11,8 @@ interface RecordSender {
 export class SentRecords {
   readonly #senders = new Set<RecordSender>();
   /**
-   * The last failure of a buffered record that the program was told of. Each report is a new object.
-   * `deliver` does not count, because its caller knows which record has failed.
+   * The last failure of a buffered record that the program was told of. Each report is a new
+   * object. `deliver` does not count, because its caller knows which record has failed.
    */
   lastReport: { readonly error: WalrusError } | null = null;
   /** The same, from the moment of the failure, whether the program was told or not. */

@@ -44,7 +44,12 @@ const OPEN = [
 /** Methods that report a denial as a result, and have tests of their own. */
 const DENYING_BY_RESULT = ['fetch.each', 'fetch.next', 'fetch.replicasIn', 'backups.isOffered'];
 /** Who may read these depends on which schemas use them: see frontends/registry/access.test.ts. */
-const DECIDED_BY_REFERENCES = ['schemas.schema', 'schemas.usages', 'schemas.version'];
+const DECIDED_BY_REFERENCES = [
+  'schemas.outsideCheck',
+  'schemas.schema',
+  'schemas.usages',
+  'schemas.version',
+];
 
 let node: SecuredNode;
 beforeAll(async () => {

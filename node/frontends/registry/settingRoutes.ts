@@ -9,7 +9,9 @@ import { quoted } from '../../../base/text/quoting.ts';
 import { isBlank, readFlag, readSubject } from './parameters.ts';
 import type { RegistryCall, Routes } from './route.ts';
 
-/** Schemas are always compared in normalized form. Some clients repeat the level in its other name. */
+/**
+ * Schemas are always compared in normalized form. Some clients repeat the level in its other name.
+ */
 const SUPPORTED = ['compatibility', 'compatibilityLevel', 'compatibilityPolicy', 'normalize'];
 
 type SettingHandler = (call: RegistryCall, subject: string) => Promise<unknown>;

@@ -87,7 +87,9 @@ export async function analyze(
   };
 }
 
-/** A schema that is stored with a fingerprint of version 1 keeps it, and shares it with no other. */
+/**
+ * A schema that is stored with a fingerprint of version 1 keeps it, and shares it with no other.
+ */
 async function chooseFingerprint(
   { table, metadata }: RegistryBackend,
   { fingerprint, firstFingerprint, packed }: Analysis,

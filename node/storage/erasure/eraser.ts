@@ -1,7 +1,8 @@
 /**
  * Removes deleted records from the files (docs/adr/0610). Freed blocks are reused first, which
  * overwrites them at no cost. So a chunk only gets a time at which whatever is left is zeroed
- * (chunkErasure.ts), along with the journal's dead records. A disk without such chunks has no timer.
+ * (chunkErasure.ts), along with the journal's dead records. A disk without such chunks has no
+ * timer.
  */
 import { assertDefined } from '../../../base/assert.ts';
 import { visitEach } from '../../../base/scheduling/sliced.ts';
