@@ -109,6 +109,15 @@ test('what cannot be copied or differs is reported, and the rest is copied', () 
     expect(problems).toContain('Version 1 of fine is soft-deleted only here');
   }));
 
+test('a version that has another id here stops the import, and the error has the remedy', () =>
+  withRegistry(async (destination) => {
+    await destination.register('own', { schema: '"string"' });
+    const { source } = sourceOf([version('own', 1, 7)], 'paged');
+    await expect(importRegistry({ source, destination })).rejects.toThrow(
+      /has id 1 here, not 7; if no record uses schema 1, delete that version/,
+    );
+  }));
+
 test('an id that names another schema stops the import', () =>
   withRegistry(async (destination) => {
     const id = await destination.register('own', { schema: '"string"' });

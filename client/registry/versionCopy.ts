@@ -55,7 +55,8 @@ export class VersionCopy {
       this.#rejected.add(versionKey(each));
       if (this.problems.has(each.subject)) continue;
       const name = `version ${each.version} of ${quoted(each.subject)} (id ${each.id})`;
-      this.problems.set(each.subject, `Cannot import ${name}: ${problem}`);
+      const isNamed = problem.startsWith('Cannot import ');
+      this.problems.set(each.subject, isNamed ? problem : `Cannot import ${name}: ${problem}`);
     }
   }
 

@@ -88,7 +88,10 @@ function checkImport(
   }
   if (isOther(schemas.findByGuid(content.guid))) return conflict('its GUID names another schema');
   const knownId = schemas.findVersion({ subject, version })?.id ?? id;
-  return knownId === id ? null : conflict(`that version has id ${knownId} here, not ${id}`);
+  if (knownId === id) return null;
+  return conflict(
+    `that version has id ${knownId} here, not ${id}; if no record uses schema ${knownId}, delete that version here permanently`,
+  );
 }
 
 /** A change that adds nothing passes also beyond the limits. */
