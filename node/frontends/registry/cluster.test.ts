@@ -81,6 +81,43 @@ test("a user's slow schemas delay another user by one check, and doctor names th
   expect(world.cluster.machines[0]?.parts?.bounds.recent).toContain('SchemaChecks');
 });
 
+test("a registration waits for only one of another user's slow jobs", async () => {
+  const world = await new RegistryCluster('off').start();
+  await world.register('s', avro('id'), basic('bob'));
+  const slowMs = 4000;
+  const engine = world.engineOf(0);
+  const run = engine.run.bind(engine);
+  engine.run = (name, input) => {
+    engine.jobMs = 'schema' in input && input.schema.includes('slow') ? slowMs : 5;
+    return run(name, input);
+  };
+  const flood = Array.from({ length: 5 }, () =>
+    world.begin('POST /subjects/s', avro('slow'), basic('ann')),
+  );
+  await world.run(1000);
+  const startMs = world.nowMs;
+  await world.register('s', avro('id', 'more?'), basic('bob'));
+  expect(world.nowMs - startMs).toBeLessThan(slowMs);
+  await world.wait(Promise.all(flood));
+});
+
+test("one user's lists are made one at a time", async () => {
+  const world = await new RegistryCluster('off').start();
+  for (const name of ['a', 'b']) await world.register(name, avro(name.repeat(300 * KIB)));
+  const engine = world.engineOf(0);
+  const initials: string[] = [];
+  const { unpack } = engine;
+  Object.assign(engine, {
+    unpack(packed: Uint8Array) {
+      const text = unpack(packed);
+      initials.push(text.schema.includes('aaa') ? 'a' : 'b');
+      return text;
+    },
+  });
+  await world.wait(Promise.all([1, 2, 3, 4].map(() => world.begin('GET /schemas'))));
+  expect(initials.join('')).toBe('abababab');
+});
+
 test('a user who fills its share stops nobody else, and recovers by deleting', async () => {
   const world = await new RegistryCluster('on').start();
   world.allow('*', [

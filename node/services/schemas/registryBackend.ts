@@ -1,7 +1,10 @@
 /** The metadata and the turns at the engine, for the registry's services. It authorizes nothing. */
 import { WalrusError, isWalrusError } from '../../../base/errors.ts';
 import { KeyedSemaphore } from '../../../base/scheduling/keyedSemaphore.ts';
+import { inTurns } from '../../../base/scheduling/sliced.ts';
+import type { Sliced } from '../../../base/scheduling/sliced.ts';
 import type { SchemaEngine, SchemaJobs } from '../../../base/schemas/engine.ts';
+import { sleep } from '../../../base/system/clock.ts';
 import { PacedBarrier } from '../../metadata/pacedBarrier.ts';
 import type { Caller } from '../../security/authorizer.ts';
 import type { ServerContext } from '../../server/serverContext.ts';
@@ -15,6 +18,12 @@ import type { Metadata } from '../../state/types.ts';
 const BARRIER_INTERVAL_MS = 2;
 /** Clients give up after about a minute. */
 export const QUEUE_MS_MAX = 30_000;
+/**
+ * A registration is three jobs, with read barriers between them. The user of a slow job pauses
+ * after it, or else its next jobs would get into each of those gaps.
+ */
+const SLOW_JOB_MS = 100;
+const PAUSE_MS_MAX = 250;
 /** Each conflict means that another node has changed the subject. */
 const ATTEMPT_COUNT_MAX = 100;
 
@@ -23,6 +32,7 @@ export class RegistryBackend {
   readonly #barrier: PacedBarrier;
   readonly #clients = new KeyedSemaphore(1);
   readonly #engineTurns = new KeyedSemaphore(1);
+  readonly #listers = new KeyedSemaphore(1);
   readonly #subjects = new KeyedSemaphore(1);
 
   constructor(context: ServerContext) {
@@ -72,14 +82,30 @@ export class RegistryBackend {
    * @param prepare - Is called at the job's turn, so that a waiting job holds no input.
    */
   run<Name extends keyof SchemaJobs>(
-    { user, account, host }: Caller,
+    caller: Caller,
     name: Name,
     prepare: () => Parameters<SchemaJobs[Name]>[0],
   ): Promise<ReturnType<SchemaJobs[Name]>> {
-    const client = account === null ? `${user} ${host}` : user;
-    const runJob = (): Promise<ReturnType<SchemaJobs[Name]>> =>
-      this.requireEngine().run(name, prepare());
-    return this.#inTurn(this.#clients, client, () => this.#inTurn(this.#engineTurns, '', runJob));
+    const { clock } = this.#context;
+    const result = Promise.withResolvers<ReturnType<SchemaJobs[Name]>>();
+    const runJob = async (): Promise<number> => {
+      const startMs = clock.monotonicMs();
+      await this.requireEngine().run(name, prepare()).then(result.resolve, result.reject);
+      return clock.monotonicMs() - startMs;
+    };
+    this.#inTurn(this.#clients, identify(caller), async () => {
+      const durationMs = await this.#inTurn(this.#engineTurns, '', runJob);
+      if (durationMs >= SLOW_JOB_MS) await sleep(clock, Math.min(durationMs / 2, PAUSE_MS_MAX));
+    }).catch(result.reject);
+    return result.promise;
+  }
+
+  /**
+   * Runs work that takes many turns of the event loop. Each user runs one at a time, since every
+   * step of another user's request waits for a slice of each.
+   */
+  runSliced<Result>(caller: Caller, work: Sliced<Result>): Promise<Result> {
+    return this.#inTurn(this.#listers, identify(caller), () => inTurns(this.#context.clock, work));
   }
 
   /**
@@ -131,4 +157,9 @@ export class RegistryBackend {
       permit.release();
     }
   }
+}
+
+/** Clients without an account are told apart by their host. */
+function identify({ user, account, host }: Caller): string {
+  return account === null ? `${user} ${host}` : user;
 }

@@ -122,7 +122,7 @@ export class SchemaChangeService extends Service {
     if (table.modeOf(subject) === 'IMPORT')
       throw registryError(
         'NotPermitted',
-        `Cannot register a schema without an id: ${showSubject(subject)} is in IMPORT mode`,
+        `Cannot register a schema without an id: ${showSubject(subject)} is in IMPORT mode; set the mode to READWRITE`,
       );
   }
 

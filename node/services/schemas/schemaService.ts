@@ -85,7 +85,8 @@ export class SchemaService extends Service {
   /** The readable versions, by subject and number. @throws {WalrusError} TOO_LARGE */
   async list(principal: Principal, options: ListOptions & Page): Promise<SchemaVersion[]> {
     const subjects = await this.#listSubjects(principal, options);
-    return await inTurns(this.backend.context.clock, this.#describePage(subjects, options));
+    const page = this.#describePage(subjects, options);
+    return await this.backend.registry.runSliced(principal.caller, page);
   }
 
   async versions(
