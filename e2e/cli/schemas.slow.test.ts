@@ -82,7 +82,8 @@ test('what consume decodes, produce encodes into the same bytes', async () => {
     'proto/sale.proto',
     '\ufeffsyntax = "proto3";\r\n// import "no.proto";\r\nimport "shop/money.proto"; import "google/protobuf/timestamp.proto"; message Sale { shop.Money price = 1; google.protobuf.Timestamp at = 2; }',
   );
-  await run(`schema check sales-value ${sale}`, 3);
+  await run(`schema check sales-value ${sale}`);
+  await run(`schema check sales-value ${sale} --registry ${east.schemaRegistryUrl}`, 3);
   await run(`schema register sales-value ${sale}`);
   await run(`schema register code ${file('code.json', { type: 'string', maxLength: 3 })}`);
   const key = file('key.json', { properties: { shop: { $ref: 'code.json' } } });
