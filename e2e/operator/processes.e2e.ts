@@ -31,6 +31,10 @@ const NODE_OPTIONS = '--max-semi-space-size=1';
 /** Leases of two operators: each asks every two seconds, and one of them writes. */
 const IDLE_S = 20;
 const IDLE_REQUESTS_MAX = 2 * IDLE_S;
+/** The certificate, its CA and the admin token. The operator may not watch Secrets. */
+const SECRETS_PER_PASS = 3;
+/** One for each worker. They are counted only when they end. */
+const RUNNING_PASSES_MAX = 4;
 
 interface Item extends KubeObject {
   readonly metadata: {
@@ -156,7 +160,7 @@ describe('operators on a real API server', () => {
     expect(await holder()).toMatch(/^(one|two)_/);
   });
 
-  test('idle operators request only the lease, and use little memory', async () => {
+  test('idle operators request only the lease and Secrets, and use little memory', async () => {
     const settled = async (): Promise<string> =>
       (await list('walrusclusters')).map(({ metadata }) => metadata.resourceVersion).join();
     let last = '';
@@ -165,13 +169,14 @@ describe('operators on a real API server', () => {
       last = await settled();
       return last === before;
     });
-    const requests = async (): Promise<number> => {
-      const counts = operators.map((operator) =>
-        metric(operator, 'walrus_operator_api_requests_total'),
-      );
+    const total = async (name: string): Promise<number> => {
+      const counts = operators.map((operator) => metric(operator, name));
       return (await Promise.all(counts)).reduce((sum, count) => sum + count, 0);
     };
+    const requests = (): Promise<number> => total('walrus_operator_api_requests_total');
+    const passes = (): Promise<number> => total('walrus_operator_pass_seconds_count');
     const renewed = (await list('leases', SYSTEM))[0]?.metadata.resourceVersion;
+    const passesBefore = await passes();
     const before = await requests();
     const startedMs = performance.now();
     let renewals = 0;
@@ -184,7 +189,10 @@ describe('operators on a real API server', () => {
     });
     const passedS = (performance.now() - startedMs) / 1000;
     const asked = (await requests()) - before;
-    expect(asked).toBeLessThanOrEqual(Math.ceil(IDLE_REQUESTS_MAX * Math.max(1, passedS / IDLE_S)));
+    const secretReads = SECRETS_PER_PASS * ((await passes()) - passesBefore + RUNNING_PASSES_MAX);
+    expect(asked - secretReads).toBeLessThanOrEqual(
+      Math.ceil(IDLE_REQUESTS_MAX * Math.max(1, passedS / IDLE_S)),
+    );
     expect(await settled()).toBe(last);
     for (const operator of operators) {
       expect(residentBytes(operator)).toBeLessThan(MEMORY_BYTES_MAX);

@@ -1,6 +1,7 @@
 /** Keeps the Secret with which Prometheus sees the names in a cluster's metrics. */
 import { deriveMetricsToken } from '../../client/io/metricsToken.ts';
 import { hasAccessControl } from '../api/security.ts';
+import type { WalrusCluster } from '../api/walrusCluster.ts';
 import { ClusterSecrets } from '../apply/clusterSecrets.ts';
 import type { ClusterSecretsOptions } from '../apply/clusterSecrets.ts';
 import { namesOf } from '../desired/names.ts';
@@ -35,6 +36,12 @@ export class MetricsTokenKeeper {
     const token = deriveMetricsToken(adminToken);
     const key = `${cluster.metadata.uid}/${token}`;
     if (this.#foundAtMs.has(key)) return [];
+    const problems = await this.#write(cluster, token);
+    if (problems.length === 0) this.#foundAtMs.set(key, nowMs);
+    return problems;
+  }
+
+  async #write(cluster: WalrusCluster, token: string): Promise<readonly Finding[]> {
     const name = namesOf(cluster).metricsToken;
     try {
       const secret = await this.#secrets.read(cluster, name);
@@ -49,7 +56,6 @@ export class MetricsTokenKeeper {
       const { message } = refusal({ kind: 'Secret', name }, error.message);
       return [{ type: 'Monitored', reason: 'Refused', message }];
     }
-    this.#foundAtMs.set(key, nowMs);
     return [];
   }
 }
