@@ -3,11 +3,14 @@ import { spawnSync } from 'node:child_process';
 import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
-import { afterAll, expect, test } from '@jest/globals';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { afterAll, expect, jest, test } from '@jest/globals';
 import { openStore } from '../../node/io/embedded.ts';
 import { RELEASES, isKnown, releasedLevel, testedReleases, unpack } from './released.ts';
 
 const COUNT = 3000;
+const FREED_MS_MAX = 15_000;
+const POLL_MS = 100;
 const WRITER = `
 import { openStore } from './node/io/embedded.ts';
 const store = await openStore({ directory: 'data' });
@@ -16,6 +19,8 @@ store.topic('empty');
 await store.flushed();
 process.kill(process.pid, 'SIGKILL');
 `;
+
+jest.setTimeout(60_000);
 
 const root = fs.mkdtempSync(path.join(os.tmpdir(), 'walrus-embedded-upgrade-'));
 afterAll(() => fs.rmSync(root, { recursive: true }));
@@ -42,6 +47,9 @@ for (const version of testedReleases()) {
     await topic.deleteBefore(100);
     expect([...topic.records()]).toHaveLength(COUNT - 100);
     await topic.deleteBefore(COUNT);
+    // A small last segment is freed only once the store is idle.
+    for (let ms = 0; ms < FREED_MS_MAX && store.engine.usage().usedBytes > 0; ms += POLL_MS)
+      await sleep(POLL_MS);
     expect([store.engine.usage().usedBytes, await topic.write('new')]).toEqual([0, COUNT]);
     const knowsFormat = releasedLevel(version) >= releasedLevel('0.7.0');
     expect(write().stderr).toContain(knowsFormat ? 'DATA_DIR_LOCKED' : 'UNSUPPORTED_VERSION');
