@@ -179,6 +179,7 @@ describe('a mirror', () => {
       await waitForOutput(west.bootstrapServers, 'consume sales --decode', '9007199254740993');
       await run('schema config sales-key --compatibility NONE');
       await run(`schema register sales-key ${file('key.json', { type: 'object' })}`);
+      await waitForOutput(west.bootstrapServers, 'schema list', /sales-key +2/);
       await waitForOutput(west.bootstrapServers, 'schema config sales-key', 'NONE');
     } finally {
       await stop();

@@ -56,6 +56,8 @@ test('a compacted topic that fills a disk with mostly live segments frees it', a
     return (await world.produce(name, keyedBatch([record]))).errorCode === 0;
   };
   while (await write()) await world.run(10);
+  // The storage can reject a write between two looks.
+  parts!.space.look();
   expect(parts!.space.refusal()?.message).toContain('held back for compaction');
   await world.cluster.runUntil(() => parts!.space.level === 'Enough', 60_000);
   expect([await write(), world.cluster.bugs]).toEqual([true, []]);

@@ -13,6 +13,7 @@ import path from 'node:path';
 import { expect, test } from '@jest/globals';
 import { FEATURE_LEVEL_MAX } from '../../base/cluster/features.ts';
 import { unpackArchive } from '../../base/testing/archive.ts';
+import { OPEN_ACCESS } from '../config/accessMode.ts';
 import type { SimClusterOptions } from '../sim/simCluster.ts';
 import type { SimDisk } from '../sim/simDisk.ts';
 import { committedPosition } from '../state/queries.ts';
@@ -73,6 +74,8 @@ test.each(RELEASES)(
     const world = withBucket(release, {
       restore: { location: 'sim', clusterId: '', untilMs: null },
     });
+    // Some have ACLs, and this node enforces none.
+    world.machine(0).access = { ...OPEN_ACCESS, mayWeaken: true };
     await world.cluster.startAll();
     await expectServed(world, recordsOf(release).backedUp);
   },
