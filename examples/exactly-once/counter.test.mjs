@@ -11,6 +11,11 @@ const COUNTER = fileURLToPath(new URL('counter.mjs', import.meta.url));
 const KILL_COUNT = 3;
 const SLOW_TRANSACTION_MS = 15_000;
 
+async function end(child, signal) {
+  child.kill(signal);
+  return (await once(child, 'exit'))[0];
+}
+
 test('counts each order once through kills and handovers', { timeout: 280_000 }, async (t) => {
   const compacted = { name: 'counts', configs: { 'cleanup.policy': 'compact' } };
   const cluster = await startCluster({ topics: ['orders:2', compacted] });
@@ -43,11 +48,6 @@ test('counts each order once through kills and handovers', { timeout: 280_000 },
     await orderUntil(() => hasCounted || sleep(50, child.exitCode !== null));
     assert.equal(child.exitCode, null);
     return child;
-  }
-
-  async function end(child, signal) {
-    child.kill(signal);
-    return (await once(child, 'exit'))[0];
   }
 
   async function hasOpenTransaction() {

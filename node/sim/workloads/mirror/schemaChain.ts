@@ -5,7 +5,6 @@
  * - In every cluster, an id names its writer's schema, or none.
  * - A promotion, an import and a restore lose no schema that their source had.
  */
-import assert from 'node:assert/strict';
 import { assertDefined } from '../../../../base/assert.ts';
 import { isWalrusError } from '../../../../base/errors.ts';
 import { SeededRandom, chance, pick } from '../../../../base/system/random.ts';
@@ -28,6 +27,7 @@ import { Scheduler } from '../../scheduler.ts';
 import { clientAddressOf } from '../../simClients.ts';
 import { ModelCluster } from './modelSource.ts';
 import { simSides } from './simSides.ts';
+import { Violation } from '../../history.ts';
 
 const TOPIC = 'topic-1';
 const SUBJECT = `${TOPIC}-value`;
@@ -117,12 +117,16 @@ export class SchemaChain {
     const [outcome] = await to.world.wait(promoteTopics(sides, options));
     const [obstacle] = outcome?.obstacles ?? ['no outcome'];
     if (obstacle !== undefined) {
-      assert.match(obstacle, new RegExp(`^${SCHEMAS_NOT_COPIED}.*that version has id`));
+      expectEqual(
+        obstacle.replace(/:.*that version has id.*/s, ''),
+        SCHEMAS_NOT_COPIED,
+        'The obstacle',
+      );
       this.events.push('rejected promotion');
       return false;
     }
     this.events.push('promotion');
-    assert.deepEqual(await to.world.read(TOPIC), await from.world.read(TOPIC));
+    expectEqual(await to.world.read(TOPIC), await from.world.read(TOPIC), 'The copy');
     await this.#checkCopied(from, to, SUBJECT);
     return true;
   }
@@ -131,10 +135,10 @@ export class SchemaChain {
     const to = await this.#pickDestination(from);
     const registries = { source: from.registry, destination: to.registry };
     try {
-      assert.deepEqual((await to.world.wait(importRegistry(registries))).problems, []);
+      expectEqual((await to.world.wait(importRegistry(registries))).problems, [], 'The problems');
     } catch (error) {
       if (!isWalrusError(error) || error.details['errorCode'] !== IMPORT_CONFLICT) throw error;
-      assert.match(error.message, /that version has id/);
+      if (!error.message.includes('that version has id')) throw error;
       this.events.push('rejected import');
       return to;
     }
@@ -185,12 +189,16 @@ export class SchemaChain {
     const definition = avro(`${name}?`);
     const subject = hasTopic(site) ? SUBJECT : `${name}-value`;
     const id = await world.wait(registry.register(subject, definition));
-    assert(!this.#textsById.has(id), `Id ${id} names two schemas after ${this.events.join(', ')}`);
+    expectEqual(
+      this.#textsById.get(id),
+      undefined,
+      `After ${this.events.join(', ')}, new id ${id}`,
+    );
     this.#textsById.set(id, definition.schema);
     if (!hasTopic(site)) return;
     await world.offsetAt(TOPIC, -1); // waits for a leader
     const record = { key: String(id), value: definition.schema, timestampMs: world.wallMs };
-    assert.equal((await world.produce(TOPIC, keyedBatch([record]))).errorCode, 0);
+    expectEqual((await world.produce(TOPIC, keyedBatch([record]))).errorCode, 0, 'The error code');
   }
 
   async #check(site: Site): Promise<void> {
@@ -198,7 +206,7 @@ export class SchemaChain {
     for (const { key, value } of records) {
       const text = await resolve(site, Number(key));
       if (text === null) this.events.push('unknown id');
-      else assert.equal(text, value, `Id ${key} decodes with another schema`);
+      else expectEqual(text, value, `The schema of a record with id ${key}`);
     }
   }
 
@@ -207,7 +215,7 @@ export class SchemaChain {
     const { schemas } = from.world.metadata;
     const copied = subject === undefined ? schemas.schemas.values() : schemas.versionsOf(subject);
     for (const { id } of [...copied])
-      assert.equal(await resolve(to, id), this.#textsById.get(id), `Schema ${id} was not copied`);
+      expectEqual(await resolve(to, id), this.#textsById.get(id), `The copy of schema ${id}`);
   }
 }
 
@@ -218,4 +226,11 @@ function hasTopic({ world }: Site): boolean {
 /** It names no subject, so only the id decides. */
 async function resolve({ world, registry }: Site, id: number): Promise<string | null> {
   return (await world.wait(registry.readSchema(id).catch(nullIfNotFound)))?.schema ?? null;
+}
+
+/** @param what - Begins the message. @throws {Violation} */
+function expectEqual(found: unknown, wanted: unknown, what: string): void {
+  const [foundText, wantedText] = [found, wanted].map((each) => JSON.stringify(each));
+  if (foundText !== wantedText)
+    throw new Violation('SchemaKept', `${what} is ${foundText}, and not ${wantedText}`);
 }
