@@ -55,7 +55,7 @@ export class Site {
     });
     beforeEach(() => this.#newPage());
     afterEach(async () => {
-      await this.page.close();
+      await this.page.context().close();
       expect([...this.#problems.splice(0), ...this.cluster.failures]).toEqual([]);
     });
     afterAll(async () => {
@@ -64,11 +64,12 @@ export class Site {
   }
 
   async #newPage(): Promise<void> {
-    this.page = await this.#browser.newPage({
+    const context = await this.#browser.newContext({
       viewport: { width: 1280, height: 800 },
       ignoreHTTPSErrors: true,
     });
-    this.page.setDefaultTimeout(WAIT_MS_MAX);
+    context.setDefaultTimeout(WAIT_MS_MAX);
+    this.page = await context.newPage();
     this.page.on('pageerror', (error) => this.#problems.push(String(error.stack)));
     this.page.on(
       'console',
