@@ -136,6 +136,7 @@ test.each([
   ['float', '0.10000000149011612', '0.1'],
   ['double', '5.684341886080802e-14', '5.684341886080802e-14'],
   ['double', '5e-324', '5e-324'],
+  ['double', '524288.0372130889', '524288.037213089'],
   [DATE, '1', '"1970-01-02"'],
 ])('Avro: %j stores %s', (schema, text, shown) => {
   const codec = codecOf('AVRO', schema);

@@ -6,6 +6,7 @@ import { Decimal } from '../document/decimal.ts';
 import { createDecoder } from './decoder.ts';
 import { createEncoder } from './encoder.ts';
 import { FieldError, LongNumber, isFields, parseJson } from './values.ts';
+import type { Fields } from './values.ts';
 
 /** A schema, and JSON texts that may fit it. */
 interface Shape {
@@ -97,6 +98,22 @@ function normalize(value: unknown): unknown {
   return Decimal.parse(text)?.toString() ?? value;
 }
 
+/** A float is shown in its shortest spelling, even if it was given with more of its true digits. */
+function respell(given: unknown, shown: unknown): unknown {
+  if (typeof given === 'object' && given !== null) {
+    const inner = (key: string | number): unknown => (shown as Fields | null | undefined)?.[key];
+    if (Array.isArray(given)) return given.map((each, at) => respell(each, inner(at)));
+    const entries = Object.entries(given);
+    return Object.fromEntries(entries.map(([key, each]) => [key, respell(each, inner(key))]));
+  }
+  const number = typeof given === 'string' ? Decimal.parse(given) : null;
+  if (number === null) return given;
+  const isSpelling = [Number(shown), Math.fround(Number(shown))].some(
+    (stored) => Decimal.parse(stored.toPrecision(number.digitCount))?.compare(number) === 0,
+  );
+  return isSpelling ? shown : given;
+}
+
 /** Returns whether the text was stored. */
 function expectKeptOrRejected(type: SchemaType, text: string, json: string): boolean {
   const schema = { type, text, references: [] };
@@ -109,7 +126,8 @@ function expectKeptOrRejected(type: SchemaType, text: string, json: string): boo
   }
   const shown = createDecoder(schema)(payload);
   expect(createEncoder(schema)(shown)).toEqual(payload);
-  expect(normalize(parseJson(shown))).toEqual(normalize(parseJson(json)));
+  const found = normalize(parseJson(shown));
+  expect(found).toEqual(respell(normalize(parseJson(json)), found));
   return true;
 }
 
