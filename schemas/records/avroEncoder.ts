@@ -8,6 +8,7 @@ import {
   inField,
   isFields,
   mismatch,
+  parseJson,
   toBoolean,
   toFields,
   toFloat,
@@ -31,7 +32,9 @@ export function isUnambiguous(union: AvroKind<'union'>, branch: AvroType, value:
   const rivals = union.branches.filter((each) => each !== branch && each.kind !== 'null');
   if (isFields(value)) return !rivals.some(isShownAsObject) && !namedBranch(union, value);
   if (rivals.length === 0) return true;
-  return candidatesFor(union, value).find((each) => accepts(each, value)) === branch;
+  // The encoder gets a number's digits, which a long may take although the number is too large.
+  const given = typeof value === 'number' ? parseJson(String(value)) : value;
+  return candidatesFor(union, given).find((each) => accepts(each, given)) === branch;
 }
 
 function isShownAsObject({ kind, logicalType }: AvroType): boolean {

@@ -93,6 +93,7 @@ test.each([
   [{ type: 'fixed', name: 'D', size: 1, logicalType: 'decimal', scale: 2 }, [251], '-0.05'],
   ['double', [0, 0, 0, 0, 0, 0, 240, 255], '-Infinity'],
   [['int', 'double'], [2, 0, 0, 0, 0, 0, 0, 240, 63], { double: 1 }],
+  [['double', 'long'], [0, 0, 0, 0, 0, 0, 0, 64, 67], { double: 2 ** 53 }],
   [['long', 'string'], [2, 2, 49], '1'],
   [['long', 'string'], [0, ...Array<number>(9).fill(255), 1], { long: '-9223372036854775808' }],
   [[record('A', { a: 'int' }), record('B', { a: 'int' })], [2, 2], { B: { a: 1 } }],
