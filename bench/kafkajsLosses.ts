@@ -1,6 +1,6 @@
 /**
  * `node bench/kafkajsLosses.ts walrus|kafka`: counts what kafkajs loses and doubles on three nodes
- * or three brokers, while segments end, and through a rolling restart (docs/kafkajs.md).
+ * or three brokers, while segments end, and through a rolling restart (docs/kafka-clients.md).
  */
 import fs from 'node:fs';
 import os from 'node:os';

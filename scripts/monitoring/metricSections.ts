@@ -80,7 +80,7 @@ export const METRIC_NOTES: Readonly<Record<string, string>> = {
   walrus_cluster_segments_offline: CENSUS,
   walrus_cluster_segments_under_replicated: CENSUS,
   walrus_background_window_bytes:
-    '`direction` is `fetched` or `served`. See [background work](background-work.md).',
+    '`direction` is `fetched` or `served`. See [background work](balancing.md#background-work).',
   walrus_compaction_bytes_total: '`direction` is `read` or `written`.',
   walrus_connections: '`protocol` is `text`, `binary`, `kafka`, `http` or `peer`.',
   walrus_errors_total: 'See the [error codes](errors.md).',

@@ -18,7 +18,9 @@ export class MigrationGuide {
 
   constructor(site: Site, kafka: string, walrus: string) {
     this.#site = site;
-    const guide = fs.readFileSync(path.join(ROOT, 'docs/kafka-migration.md'), 'utf8');
+    const page = fs.readFileSync(path.join(ROOT, 'docs/kafka-migration.md'), 'utf8');
+    // The last section has a trial of its own.
+    const [guide = ''] = page.split('\n## MirrorMaker 2\n');
     this.#blocks = [...guide.matchAll(/^( *)```\w+\n(.*?)\n\1```/gms)].map(
       ([, indent = '', code = '']) =>
         code.replace(new RegExp(`^${indent}`, 'gm'), '').replaceAll('kafka:9092', kafka),

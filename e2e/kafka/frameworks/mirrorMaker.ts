@@ -1,5 +1,5 @@
 /**
- * MirrorMaker 2 moves topics and groups from a real Kafka, configured by docs/mirror-maker.md.
+ * MirrorMaker 2 moves topics and groups from a real Kafka, configured by docs/kafka-migration.md.
  */
 import fs from 'node:fs';
 import path from 'node:path';
@@ -11,7 +11,7 @@ import { Wire } from '../wire.ts';
 import { eventually, expectEqual, tableOf } from './site.ts';
 import type { Site, Trial } from './site.ts';
 
-const GUIDE = path.resolve(import.meta.dirname, '../../../docs/mirror-maker.md');
+const GUIDE = path.resolve(import.meta.dirname, '../../../docs/kafka-migration.md');
 const ROUND_RECORDS = 1000;
 /** Are deleted from each partition at the source, so that offsets differ between the clusters. */
 const DELETED_RECORDS = 100;
