@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, test } from '@jest/globals';
 import { concatBytes, encodeUtf8, toHex } from '../base/binary/bytes.ts';
+import { nameSharedLayouts } from '../base/testing/sharedLayouts.ts';
 import { nodeId, offset } from '../base/units.ts';
 import { APIS } from './client/apis.ts';
 import type { AnyApi } from './client/codec.ts';
@@ -99,7 +100,7 @@ describe('docs/protocol.md', () => {
   });
 
   test('has every request with its fields: UPDATE_GOLDEN=1 regenerates them', () => {
-    const table = requestTable(Object.values(APIS));
+    const table = nameSharedLayouts(requestTable(Object.values(APIS)), doc);
     const head = table.slice(0, table.indexOf('\n'));
     const from = doc.indexOf(head);
     const documented = doc.slice(from, doc.indexOf('\n\n', from));

@@ -29,7 +29,7 @@ export const schemaImport: CommandBody = {
       'if no record uses the schema that is here, remove it with `walrus schema delete SUBJECT --version N --permanent`, and import again',
   },
   notes: [
-    "Copies the versions that the source shows, with their ids and soft deletions, and the compatibility levels, including the registry's default. New ids here then begin a million above the source's. It needs Alter on the cluster, and Read and Alter on the subjects.",
+    "Copies the versions that the source shows, with their ids and soft deletions, and the compatibility levels, including the registry's default. New ids here then begin far from the source's. It needs Alter on the cluster, and Read and Alter on the subjects.",
     'You can interrupt and repeat it. Run it once more after the last schema was registered at the source. It stops at an id or version that names another schema here. Schemas with rule sets, or in contexts, are not copied.',
     'Example: walrus schema import --from https://registry:8081 --registry-auth-file auth.txt',
   ],

@@ -100,9 +100,13 @@ function link({ name }: Command): string {
   return `[${name}](#${name.replaceAll(' ', '-')})`;
 }
 
-/** A flag that several commands of a section share is described once. */
+/** A flag that several commands of a section share is described once, and so is a note of all. */
 function section(commands: readonly Command[]): string[] {
-  return commands.flatMap((command, index) => {
+  const [first, ...others] = commands;
+  const common = (first?.notes ?? []).filter(
+    (note) => others.length > 0 && others.every(({ notes = [] }) => notes.includes(note)),
+  );
+  const entries = commands.flatMap((command, index) => {
     const { name, summary, args } = command;
     const lines = [`### ${name}`, '', summary, '', '```', usageOf(command), '```', ''];
     for (const each of args) lines.push(`- \`${each.name}\`: ${each.description}`);
@@ -110,9 +114,10 @@ function section(commands: readonly Command[]): string[] {
     return [
       ...lines,
       ...flagLines(command, commands.slice(0, index)),
-      ...(command.notes ?? []).flatMap((note) => [note, '']),
+      ...(command.notes ?? []).flatMap((note) => (common.includes(note) ? [] : [note, ''])),
     ];
   });
+  return [...common.flatMap((note) => [note, '']), ...entries];
 }
 
 function flagLines({ flags }: Command, earlier: readonly Command[]): string[] {

@@ -144,7 +144,7 @@ export const CONDITION_REASONS = {
   ConfigurationValid: {
     Valid: 'The spec is applied, or is being applied.',
     ScaleInRefused:
-      'A node cannot be decommissioned: the others lack free space, a replication factor exceeds the remaining nodes, or an upgrade is not finalized. Fix the cause or revert spec.replicas. Retried at least every minute; other changes continue.',
+      'A node cannot be decommissioned: the others lack free space, or a replication factor exceeds the remaining nodes. Fix the cause or revert spec.replicas. Retried at least every minute; other changes continue.',
     VolumesCannotGrow:
       'The StorageClass, an offline-only driver or the API server prevents volume expansion. Only new nodes get the new size. Set spec.storage.replaceVolumes or revert spec.storage.size. Other changes continue.',
     VolumesCannotShrink:
@@ -152,7 +152,7 @@ export const CONDITION_REASONS = {
     OtherStorageClass:
       'Only new nodes get the changed StorageClass. Set spec.storage.replaceVolumes to migrate the others. Other changes continue.',
     ReplacementRefused:
-      'A volume cannot be replaced: the other nodes lack free space, it holds the only replica of some records, or an upgrade is not finalized. Fix the cause, revert spec.storage or cancel the move. The operator retries; other changes continue.',
+      'A volume cannot be replaced: the other nodes lack free space, or it holds the only replica of some records. Fix the cause, revert spec.storage or cancel the move. The operator retries; other changes continue.',
     CertificateUnusable:
       'The certificate for spec.security.tls is missing or invalid. Nodes keep their TLS settings until it is fixed.',
     ForeignObject:
@@ -209,8 +209,7 @@ export const CONDITION_REASONS = {
     CredentialsExpiring:
       'The store works, but its shared access signature expires soon. Replace it in the Secret; the pods need no restart.',
     ReadOnly: 'spec.objectStore has no location, so the cluster only reads what it has restored.',
-    Pending:
-      'No metadata leader is reachable, it has not been restarted with the store yet, or an upgrade is not finalized.',
+    Pending: 'No metadata leader is reachable, or it has not been restarted with the store yet.',
     SecretUnusable:
       'A Secret of spec.objectStore is missing or lacks a key. Fix it; the pods need no restart.',
     AccessDenied: 'The credentials are wrong or lack a permission. Correct the Secret or the role.',

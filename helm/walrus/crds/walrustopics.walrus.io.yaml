@@ -312,8 +312,8 @@ spec:
                     - Retain
                     - Delete
                   default: Retain
-                  description: Whether deleting the WalrusTopic also deletes the topic and its records. The topic is retained if no
-                    operator is running at the time.
+                  description: Whether deleting the WalrusTopic also deletes the topic and its records. If no operator is running at the
+                    time, the next one announces the deletion, and carries it out ten minutes later.
             status:
               type: object
               required:

@@ -6,6 +6,7 @@ import { FEATURE_LEVEL_MAX } from '../../../base/cluster/features.ts';
 import { isWalrusError } from '../../../base/errors.ts';
 import { fuzz } from '../../../protocol/testing/fuzz.ts';
 import { COMMAND_TYPES, anyCommand, commandOf } from '../testing/commandArbitrary.ts';
+import { nameSharedLayouts } from '../../../base/testing/sharedLayouts.ts';
 import { COMMAND_NUMBERS, decodeCommand, encodeCommand } from './commandCodec.ts';
 import { COMMAND_FIELDS } from './commandFields.ts';
 
@@ -16,9 +17,9 @@ test('docs/metadata-format.md has the fields of every command: UPDATE_GOLDEN=1 r
       `| ${COMMAND_NUMBERS[type]} | ${type} | ${COMMAND_FIELDS[type].layout.slice(1, -1)} |`,
   );
   const head = '| type | command | fields |';
-  const table = [head, '|---:|---|---|', ...rows].join('\n');
   const file = 'docs/metadata-format.md';
   const doc = readFileSync(file, 'utf8');
+  const table = nameSharedLayouts([head, '|---:|---|---|', ...rows].join('\n'), doc);
   const from = doc.indexOf(head);
   const documented = doc.slice(from, doc.indexOf('\n\n', from));
   if (process.env['UPDATE_GOLDEN'] === '1')

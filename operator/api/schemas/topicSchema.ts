@@ -96,7 +96,7 @@ export const topicSpec = object(
       ),
     ),
     deletionPolicy: described(
-      'Whether deleting the WalrusTopic also deletes the topic and its records. The topic is retained if no operator is running at the time.',
+      'Whether deleting the WalrusTopic also deletes the topic and its records. If no operator is running at the time, the next one announces the deletion, and carries it out ten minutes later.',
       oneOf(['Retain', 'Delete'], 'Retain'),
     ),
   },
