@@ -27,7 +27,7 @@ export interface DecommissionOptions {
 /**
  * Idempotent.
  * @throws {WalrusError} NOT_LEADER; NODE_NOT_FOUND; NOT_ENOUGH_REPLICAS when too few nodes would
- *   stay; DISK_FULL when they have no free space; FEATURE_UNAVAILABLE during an upgrade; TIMED_OUT.
+ *   stay; DISK_FULL when they have no free space; TIMED_OUT.
  */
 export async function setLeaving(
   { metadata, spaceOf, nowMs }: DecommissionOptions,
