@@ -11,6 +11,7 @@ import { ClientProcess } from './clientProcess.ts';
 import { PROGRAMS } from './groupClients.ts';
 import { javaCommand } from './install.ts';
 import type { Outcome, Run } from './outcome.ts';
+import { checkMode } from './queueModes.ts';
 
 const NODES = 3;
 const PARTITIONS = 3;
@@ -60,6 +61,15 @@ export async function runQueues(
         .catch((error: unknown) => ({ name: kind.name, problems: [messageOf(error)] })),
     );
     await ClientProcess.killAll();
+    const startWorker = (queue: string, onDone: (job: string) => void): ClientProcess =>
+      startWorkerOf(kind, { cluster, client, directory }, queue, onDone);
+    for (const mode of ['ordered', 'scheduled'] as const) {
+      const name = `${kind.name}-${mode}`;
+      const problems = await checkMode({ client, startWorker }, name, mode).catch(
+        (error: unknown) => [messageOf(error)],
+      );
+      run.report({ name, problems });
+    }
   }
   run.report({ name: 'nodes', problems: cluster.failures });
 }
@@ -68,6 +78,19 @@ interface Place {
   readonly cluster: Cluster;
   readonly client: Client;
   readonly directory: string;
+}
+
+function startWorkerOf(
+  { command }: WorkerKind,
+  { cluster, directory }: Place,
+  queue: string,
+  onDone: (job: string) => void,
+): ClientProcess {
+  return new ClientProcess(
+    [...command, cluster.nodes.map(({ clientAddress }) => clientAddress).join(), queue],
+    path.join(directory, 'logs', `${queue}.log`),
+    onDone,
+  );
 }
 
 function nameJob(index: number): string {
@@ -183,19 +206,11 @@ export class QueueTrial {
   }
 
   #startWorker(): void {
-    const { name, command } = this.#kind;
-    const { cluster, directory } = this.#place;
     const onDone = (job: string): void => {
       this.#done.add(job);
       this.#runCount += 1;
     };
-    this.#workers.push(
-      new ClientProcess(
-        [...command, cluster.nodes.map(({ clientAddress }) => clientAddress).join(), name],
-        path.join(directory, 'logs', `${name}.log`),
-        onDone,
-      ),
-    );
+    this.#workers.push(startWorkerOf(this.#kind, this.#place, this.#kind.name, onDone));
   }
 
   async #until(what: string, isMet: () => boolean | Promise<boolean>): Promise<void> {
