@@ -117,10 +117,10 @@ export class TopicWriter {
   }
 
   /** Why the topic would reject a batch for some of its records, which the error names; or null. */
-  whyInvalid(batch: Uint8Array): WalrusError | null {
+  whyInvalid(partition: number, batch: Uint8Array): WalrusError | null {
     const { context } = this.#backend;
     try {
-      admitBatches(context, this.#topic, batch);
+      admitBatches(context, { topic: this.#topic, partition }, batch);
       return null;
     } catch (error) {
       if (!isWalrusError(error)) throw error;

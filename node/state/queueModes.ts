@@ -24,6 +24,15 @@ export function firstScheduledOffset(metadata: Metadata, name: Omit<ShareName, '
     .reduce((first, share) => Math.min(first, startOffsetOf(share)), Infinity);
 }
 
+/** A scheduled queue of a topic with several partitions, in which a key could be in two. */
+export function findPartitionedSchedule(metadata: Metadata, topic: string): string | undefined {
+  const name = { topic, partition: 1 };
+  if (!metadata.shares.isConsumed(name)) return undefined;
+  return metadata.shares
+    .ofPartition(name)
+    .find(({ group }) => queueModeOf(metadata, group) === 'scheduled')?.group;
+}
+
 /** A queue that needs each key of a topic to stay in its partition. */
 export function findKeyedQueue(metadata: Metadata, topic: string): string | undefined {
   return metadata.shares

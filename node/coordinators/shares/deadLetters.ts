@@ -105,6 +105,7 @@ export class DeadLetters {
       await this.#appender.produce({
         topic,
         partition,
+        isDeadLetter: true,
         acks: 'quorum',
         timeoutMs: APPEND_TIMEOUT_MS,
         batches: builder.finish(),

@@ -12,7 +12,7 @@ import { releasedError } from './stall.ts';
 import type { Append, AppendDone } from './queuedBatch.ts';
 import type { ServerContext } from '../../server/serverContext.ts';
 import type { Router } from '../router.ts';
-import { admitBatches, admitMirrored } from './topicPolicy.ts';
+import { type Destination, admitBatches, admitMirrored } from './topicPolicy.ts';
 import type { AppendMirroredRequest } from '../../../protocol/client/mirrors.ts';
 import { topicNotFound } from '../router.ts';
 
@@ -21,7 +21,8 @@ const TIMEOUT_MS_MAX = 600_000;
 /** The pause between lookups of a partition while the metadata is unavailable. */
 const LOOKUP_RETRY_MS = 50;
 
-export interface ProduceCall extends Omit<ProduceRequest, 'acks'>, Pick<Append, 'isKafka'> {
+export interface ProduceCall
+  extends Omit<ProduceRequest, 'acks'>, Pick<Append, 'isKafka'>, Destination {
   readonly acks: RequestedAcks;
 }
 
@@ -91,12 +92,7 @@ export class Appender {
   ): void {
     let admitted: Uint8Array[];
     try {
-      admitted = admitBatches(
-        this.#context,
-        request.topic,
-        request.batches,
-        transactionalProducerId,
-      );
+      admitted = admitBatches(this.#context, request, request.batches, transactionalProducerId);
     } catch (error) {
       done(asWalrusError(error));
       return;

@@ -2,8 +2,10 @@
 import { isCompacted } from '../../../base/configs/cleanupPolicy.ts';
 import { WalrusError, isWalrusError } from '../../../base/errors.ts';
 import { FRAME_LIMIT_BYTES_MAX } from '../../../base/net/frameLimit.ts';
+import { quoted } from '../../../base/text/quoting.ts';
 import type { StoredConfigs } from '../../../base/configs/storedConfigs.ts';
 import { REQUEST_OVERHEAD_BYTES } from '../../../protocol/client/sizeLimits.ts';
+import { partitionOf } from '../../../protocol/partitioner.ts';
 import { checkProducedBatch, keyMissing } from '../../../protocol/producedBatch.ts';
 import {
   BATCH_LOG_OVERHEAD_BYTES,
@@ -16,7 +18,7 @@ import {
 } from '../../../protocol/recordBatch.ts';
 import type { Compression } from '../../../protocol/recordBatch.ts';
 import { topicConfigsOf } from '../../state/queries.ts';
-import { whyNoMoreJobs } from '../../state/queueModes.ts';
+import { findPartitionedSchedule, whyNoMoreJobs } from '../../state/queueModes.ts';
 import type { ServerContext } from '../../server/serverContext.ts';
 import { recordTooLarge } from './recordLimit.ts';
 import { checkRecordRules } from './recordRules.ts';
@@ -39,6 +41,14 @@ export function batchLimitOf(context: ServerContext, topic: string): number {
   );
 }
 
+/** Where batches are to go. */
+export interface Destination {
+  readonly topic: string;
+  readonly partition: number;
+  /** Dead letters follow their records' partitions, whatever their keys. */
+  readonly isDeadLetter?: boolean;
+}
+
 /**
  * Validates a client's batches on the node that received them.
  * @param transactionalProducerId - The producer whose transactional batches the client may send.
@@ -47,10 +57,11 @@ export function batchLimitOf(context: ServerContext, topic: string): number {
  */
 export function admitBatches(
   context: ServerContext,
-  topic: string,
+  destination: Destination,
   batches: Uint8Array,
   transactionalProducerId?: number,
 ): Uint8Array[] {
+  const { topic } = destination;
   const found = soundBatches(batches);
   for (const batch of found) {
     const { largestBytes, lacksKey } = checkWithinMemory(context, batch, (maxBytes) =>
@@ -62,6 +73,7 @@ export function admitBatches(
       lacksKey ? keyRule(context, topic) : null,
       sizeRule(context, topic, { batch, largestBytes }),
       waitingRule(context, topic),
+      partitionRule(context, destination),
     ];
     checkRecordRules(
       batch,
@@ -123,6 +135,23 @@ function waitingRule({ parts }: ServerContext, topic: string): RecordRule | null
   return {
     isBrokenBy: ({ keyLength, valueLength }) => valueLength >= 0 || keyLength < 0,
     errorFor: () => new WalrusError('LIMIT_REACHED', `Cannot add a job to topic ${topic}: ${why}`),
+  };
+}
+
+/** Q8: clients hash keys differently, and a cancellation in another partition would miss its job. */
+function partitionRule({ parts }: ServerContext, destination: Destination): RecordRule | null {
+  const { topic, partition, isDeadLetter } = destination;
+  const { state } = parts.metadata;
+  const group = findPartitionedSchedule(state, topic);
+  if (group === undefined || isDeadLetter === true) return null;
+  const count = state.topics.get(topic)?.partitions.length ?? 1;
+  const why = `the scheduled queue ${quoted(group)} needs each key in the partition that Kafka's Java client chooses`;
+  const message = `Cannot append a record to ${topic}/${partition}: ${why}. Name no partition, and set partitioner=murmur2_random in kcat and librdkafka`;
+  return {
+    isBrokenBy: ({ bytes, keyStart, keyLength }) =>
+      keyLength >= 0 &&
+      partitionOf(bytes.subarray(keyStart, keyStart + keyLength), count) !== partition,
+    errorFor: () => new WalrusError('MALFORMED', message, { details: { problem: 'KEY' } }),
   };
 }
 

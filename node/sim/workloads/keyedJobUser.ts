@@ -7,6 +7,7 @@ import { encodeUtf8 } from '../../../base/binary/bytes.ts';
 import { between, chance } from '../../../base/system/random.ts';
 import { APIS } from '../../../protocol/client/apis.ts';
 import { RUN_AT_HEADER } from '../../../protocol/jobTime.ts';
+import { partitionOf } from '../../../protocol/partitioner.ts';
 import { RecordBatchBuilder } from '../../../protocol/recordBatchBuilder.ts';
 import type { BankWorld } from '../bank/kafkaCaller.ts';
 import { JobLedger } from '../checkers/jobLedger.ts';
@@ -97,7 +98,8 @@ export class KeyedJobUser {
   #addJob(builder: RecordBatchBuilder, partition: number): number {
     const { random, nowMs, world } = this.#actors;
     const isScheduled = this.#mode === 'scheduled';
-    const key = `${partition}-${between(random, 1, KEY_COUNTS[this.#mode])}`;
+    let key = `${partition}-${between(random, 1, KEY_COUNTS[this.#mode])}`;
+    while (partitionOf(encodeUtf8(key), JOB_PARTITIONS.length) !== partition) key += '.';
     const isTombstone = isScheduled && chance(random, 0.2);
     const hasTime = isScheduled && !isTombstone && chance(random, 0.85);
     // Some are overdue, and some share their time.

@@ -158,7 +158,7 @@ function checkedBatchesOf(
   for (let left = entries; left.length > 0;) {
     const batches = batchesOf(partition, left, writer.batchBytesMax);
     const found = batches.flatMap((batch) => {
-      const rejection = writer.whyInvalid(batch.bytes);
+      const rejection = writer.whyInvalid(partition, batch.bytes);
       if (rejection === null) return [];
       const indexes = invalidRecordsOf(rejection).own.flatMap((at) => batch.indexes[at] ?? []);
       return { ...batch, indexes, rejection };
