@@ -168,5 +168,5 @@ export type { AcceptLossOptions, LostRecordsOptions } from './admin/clusterAdmin
 export type { LostRange } from '../protocol/client/lostRecords.ts';
 export type { RemoteLogDescription, VerifiedStep } from '../protocol/client/remoteLog.ts';
 export type { JobTime } from '../protocol/jobTime.ts';
-export type { JobState, ListedJob, ListedJobs } from '../protocol/client/queues.ts';
+export type { JobState, ListedJob, FailedJob, ListedJobs } from '../protocol/client/queues.ts';
 export type { QueueMode } from '../base/configs/groupConfigs.ts';

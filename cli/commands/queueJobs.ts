@@ -1,6 +1,6 @@
 /**
  * `walrus queue jobs`, `fail`, `pause` and `resume`. With `--json`: `{ total, jobs }`,
- * `{ group, topic, partition, offset }` or `{ group, isPaused }`.
+ * `{ group, topic, partition, offset, withinMs }` or `{ group, isPaused }`.
  */
 import { quoted } from '../../base/text/quoting.ts';
 import type { JobState } from '../../client/index.ts';
@@ -63,6 +63,7 @@ export const queueFail: CommandBody = {
   hints: HINTS,
   notes: [
     'The job must be running, retrying or due. Its worker loses the lock, and `walrus queue redrive` brings the job back.',
+    'In an ordered queue, a running job fails only once its worker has stopped or its lock has expired, so that the next job of its key does not overlap with it.',
   ],
   async run(context) {
     const group = argumentOf(context, 0);
@@ -71,8 +72,15 @@ export const queueFail: CommandBody = {
     const text = argumentOf(context, 2);
     if (!/^\d{1,15}$/.test(text)) throw new UsageError(`"${text}" is not an offset`);
     const job = { topic, partition, offset: Number(text) };
-    await (await context.client()).admin.failJob(group, job, textOf(context, 'reason'));
-    context.output.result({ group, ...job }, `failed offset ${text} of ${topic}/${partition}`);
+    const { admin } = await context.client();
+    const { withinMs } = await admin.failJob(group, job, textOf(context, 'reason'));
+    const name = `offset ${text} of ${topic}/${partition}`;
+    context.output.result(
+      { group, ...job, withinMs },
+      withinMs === 0
+        ? `failed ${name}`
+        : `${name} fails once its worker has stopped, within ${Math.ceil(withinMs / 1000)} s; its key waits until then`,
+    );
     return undefined;
   },
 };

@@ -17,6 +17,7 @@ import type {
   FailedRecords,
   FailedResolution,
   JobState,
+  FailedJob,
   ListedJobs,
   QueueDescription,
 } from '../../protocol/client/queues.ts';
@@ -300,9 +301,10 @@ export class Admin {
 
   /**
    * Fails a job that runs, retries or is due, without further attempts. Its worker loses the lock.
+   * In an ordered queue, a running job fails only once its worker has stopped.
    * @throws {WalrusError} GROUP_NOT_FOUND; OFFSET_OUT_OF_RANGE for any other job.
    */
-  failJob(group: string, job: RecordPlace, reason = ''): Promise<void> {
+  failJob(group: string, job: RecordPlace, reason = ''): Promise<FailedJob> {
     return this.#queues.failJob(group, job, reason);
   }
 

@@ -123,7 +123,9 @@ function runsOf(outcomes: Outcome[]): Run[] {
     const last = runs.at(-1);
     const from = claim.record.offset;
     const delayMs = outcome === 'postpone' ? (claim.retryAfterMs ?? 0) : undefined;
+    // A response tells only which runs are lost, and a worker must know which jobs to abort.
     const isAlike =
+      outcome !== 'renew' &&
       last?.lockId === claim.lockId &&
       last.outcome === outcome &&
       last.reason === reason &&

@@ -35,7 +35,9 @@ test('what that release cannot do is rejected', async () => {
     () => admin.pauseQueue(group),
     () => admin.failJob(group, { topic: group, partition: 0, offset: 0 }),
   ])
-    await expect(world.wait(call())).rejects.toMatchObject({ code: 'FEATURE_UNAVAILABLE' });
+    await expect(world.wait<unknown>(call())).rejects.toMatchObject({
+      code: 'FEATURE_UNAVAILABLE',
+    });
   const onError = jest.fn();
   await work((job) => job.retryAfter(1), { onError });
   await send({ value: 'job' });

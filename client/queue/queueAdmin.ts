@@ -22,6 +22,7 @@ import {
   type FailedResolution,
   JOB_STATES,
   type JobState,
+  type FailedJob,
   type ListedJobs,
   type QueueDescription,
 } from '../../protocol/client/queues.ts';
@@ -171,13 +172,13 @@ export class QueueAdmin {
     return await this.#requests.callNew(APIS.ListJobs, { group, state });
   }
 
-  async failJob(group: string, job: RecordPlace, reason: string): Promise<void> {
+  async failJob(group: string, job: RecordPlace, reason: string): Promise<FailedJob> {
     checkGroupName(group);
     checkArgument('The second argument of failJob()', job, OBJECT);
     checkPlace('failJob()', job);
     checkArgument('The third argument of failJob()', reason, STRING);
     const { topic, partition, offset } = job;
-    await this.#requests.callNew(APIS.FailJob, { group, topic, partition, offset, reason });
+    return await this.#requests.callNew(APIS.FailJob, { group, topic, partition, offset, reason });
   }
 
   async delete(group: string): Promise<void> {

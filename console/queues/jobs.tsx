@@ -1,6 +1,6 @@
 /** The running, retrying or scheduled jobs of a queue. */
 import type { ReactNode } from 'react';
-import type { HttpJobs } from '../../protocol/http/queues.ts';
+import type { HttpFailedJob, HttpJobs } from '../../protocol/http/queues.ts';
 import { nameOf } from '../groups/lagCause.ts';
 import { send, topicPath, withQuery } from '../lib/api.ts';
 import { time, whole } from '../lib/format.ts';
@@ -86,8 +86,10 @@ function First({ jobs, total, queue, state }: HttpJobs & Listing): ReactNode {
 function Fail({ queue, job }: { queue: string; job: HttpJobs['jobs'][number] }): ReactNode {
   const { topic, partition, offset } = job;
   const fail = async (): Promise<string> => {
-    await send('POST', withQuery('/queues/-/fail', { queue }), { topic, partition, offset });
-    return `Failed offset ${offset} of ${nameOf(job)}`;
+    const path = withQuery('/queues/-/fail', { queue });
+    const { withinMs } = await send<HttpFailedJob>('POST', path, { topic, partition, offset });
+    const name = `${offset} of ${nameOf(job)}`;
+    return withinMs === 0 ? `Failed offset ${name}` : `Offset ${name} fails once its worker stops`;
   };
   return (
     <Action label="Fail" title="Fail job" className="danger">

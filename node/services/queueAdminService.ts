@@ -11,6 +11,7 @@ import {
   type ConfigConflict,
   FAILED_PAGE_COUNT,
   type FailJobRequest,
+  type FailedJob,
   type FailedAction,
   type FailedRecords,
   type FailedResolution,
@@ -200,14 +201,14 @@ export class QueueAdminService extends Service {
    * Fails a job that runs, retries or is due. It needs the rights of a worker, which could too.
    * @throws {WalrusError} GROUP_NOT_FOUND, OFFSET_OUT_OF_RANGE, FEATURE_UNAVAILABLE
    */
-  async failJob(principal: Principal, request: FailJobRequest): Promise<void> {
+  async failJob(principal: Principal, request: FailJobRequest): Promise<FailedJob> {
     const { group, topic } = request;
     const needs = [onGroup('Read', group), onTopic('Read', topic)] as const;
     const audited = this.guard.authorizeChange(principal, 'FailJob', ...needs);
     requireJobQueues(this.backend.router.metadata, 'Failing a job');
     const reason =
       request.reason.slice(0, REASON_LENGTH_MAX).toWellFormed() || 'Failed by an operator.';
-    await audited(() => this.backend.queues.fail({ ...request, reason }));
+    return await audited(() => this.backend.queues.fail({ ...request, reason }));
   }
 
   /** All configs of a group, which need not exist. */

@@ -330,9 +330,18 @@ export const listJobs = apiOf({
 const FAIL_JOB_REQUEST = struct({ ...QUEUE_NAME, partition: u32, offset: u64, reason: text });
 export type FailJobRequest = ValueOf<typeof FAIL_JOB_REQUEST>;
 
+/** The result of failing a job. */
+export interface FailedJob {
+  /**
+   * 0 if it has failed. A running job of an ordered queue fails once its worker has stopped, or
+   * else when its lock expires, which is in so many ms.
+   */
+  readonly withinMs: number;
+}
+
 export const failJob = apiOf({
   apiKey: 106,
   name: 'FailJob',
   request: FAIL_JOB_REQUEST,
-  response: NO_FIELDS,
+  response: struct({ withinMs: u32 }),
 });

@@ -102,6 +102,13 @@ export const DEAD_LETTERS = object({
 });
 export type HttpDeadLetters = ValueOf<typeof DEAD_LETTERS>;
 
+export const FAILED_JOB = object({
+  withinMs: about(
+    count,
+    '0 if the job has failed. A running job of an ordered queue fails once its worker has stopped, within this time.',
+  ),
+});
+
 export const JOBS = object({
   total: count,
   jobs: list(
@@ -117,4 +124,5 @@ export const JOBS = object({
     }),
   ),
 });
+export type HttpFailedJob = ValueOf<typeof FAILED_JOB>;
 export type HttpJobs = ValueOf<typeof JOBS>;

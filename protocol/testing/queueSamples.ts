@@ -133,7 +133,7 @@ export const QUEUE_SAMPLES = {
   ],
   FailJob: [
     fc.record({ group: name, topic: name, partition: u32, offset: u32, reason: name }),
-    empty,
+    fc.record({ withinMs: u32 }),
   ],
   DeleteQueue: [fc.record({ group: name }), empty],
 } as const;

@@ -20,6 +20,13 @@ export const PARKED = 'parked';
 /** It has failed, and holds up its key until it is redriven or discarded. */
 export const BLOCKING = 'blocking';
 
+/** Ends the id of a lock whose job an operator has failed. It only keeps the job's key waiting. */
+export const REVOKED_SUFFIX = '!';
+
+export function isRevoked({ state, label }: PendingRange): boolean {
+  return state === 'Locked' && label.endsWith(REVOKED_SUFFIX);
+}
+
 /** Whether a range waits for another job of its key. */
 export function isBehindKey({ state, label }: PendingRange): boolean {
   return state === 'Waiting' && (label === BEHIND || label === PARKED);

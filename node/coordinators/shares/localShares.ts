@@ -5,6 +5,7 @@ import { quoted } from '../../../base/text/quoting.ts';
 import {
   type FailJobRequest,
   type FailedAction,
+  type FailedJob,
   type FailedResolution,
   JOB_PAGE_COUNT,
   type ShareAck,
@@ -270,13 +271,13 @@ export class LocalShares {
    * Fails one job, as if its worker had rejected it.
    * @throws {WalrusError} NOT_LEADER, after which the outcome is unknown; OFFSET_OUT_OF_RANGE.
    */
-  async fail(request: FailJobRequest): Promise<void> {
+  async fail(request: FailJobRequest): Promise<FailedJob> {
     const { topic, partition, offset, reason } = request;
     const opened = this.#open(request);
     if (opened instanceof WalrusError) throw opened;
-    const hasFailed = opened.fail(offset, reason);
+    const withinMs = opened.fail(offset, reason);
     if (!(await opened.store())) throw notShareLeader(request);
-    if (hasFailed) return;
+    if (withinMs !== null) return { withinMs };
     throw new WalrusError(
       'OFFSET_OUT_OF_RANGE',
       `Cannot fail offset ${offset} of ${topic}/${partition}: the job has ended, or is not due yet`,

@@ -5,6 +5,7 @@ import { encodeUtf8 } from '../../../base/binary/bytes.ts';
 import { APIS } from '../../../protocol/client/apis.ts';
 import { RUN_AT_HEADER } from '../../../protocol/jobTime.ts';
 import { KAFKA_APIS } from '../../../protocol/kafka/messages/index.ts';
+import { partitionOf } from '../../../protocol/partitioner.ts';
 import { jobsIn } from '../../sim/workloads/jobQueue.ts';
 import { JobCluster } from '../../testing/jobCluster.ts';
 import { blockedQueuesOf } from './blockedQueues.ts';
@@ -118,6 +119,60 @@ describe('an ordered queue', () => {
     );
     await world.pass(6000);
     expect(events.join(' ')).toBe('+0 -0 +1 -1 +0 -0 +2 -2 +3 -3');
+  });
+
+  test.each([
+    ['a worker that stops', false, true],
+    ['a worker that stops after a failover', true, true],
+    ['a handler that hangs', false, false],
+  ])('holds the key of a job that an operator fails for %s', async (_, moves, stops) => {
+    const { send, work, admin, group, moveLeader } = await world.jobs(ordered);
+    await world.wait(admin.alterQueue(group, { deadLetterTopic: `${group}.dead` }));
+    await send(
+      { key: 'a', value: 'neighbour' },
+      { key: 'b', value: 'stuck' },
+      { key: 'b', value: 'next' },
+    );
+    const events: string[] = [];
+    await work(async ({ value, signal }) => {
+      events.push(`+${value}`);
+      if (value === 'neighbour') await sleep(world.clock, 15_000);
+      while (value === 'stuck' && !(stops && signal.aborted)) await sleep(world.clock, 500);
+      events.push(`${signal.aborted ? '!' : '-'}${value}`);
+    });
+    await world.pass(1000);
+    const fail = () =>
+      world.wait(admin.failJob(group, { topic: group, partition: 0, offset: 1 }, 'Stuck.'));
+    expect((await fail()).withinMs).toBeGreaterThan(25_000);
+    if (moves) await moveLeader();
+    expect((await fail()).withinMs).toBeGreaterThan(20_000);
+    await world.pass(20_000);
+    const started = '+neighbour +stuck';
+    expect(events.join(' ')).toBe(`${started} ${stops ? '!stuck +next -next ' : ''}-neighbour`);
+    await world.pass(12_000);
+    expect(events.filter((each) => each.startsWith('+')).join(' ')).toBe(`${started} +next`);
+    const letters = await world.wait(
+      world.newClient().consumer({ topic: `${group}.dead`, from: 'earliest' }),
+    );
+    const first = await world.wait(letters[Symbol.asyncIterator]().next());
+    expect(first.value).toMatchObject({ value: Buffer.from('stuck') });
+  });
+
+  test('accepts the jobs that end together with one that an operator has failed', async () => {
+    const { send, work, admin, group } = await world.jobs(ordered);
+    await send(...['a', 'b', 'c'].map((key) => ({ key, value: '' })));
+    const ending = Promise.withResolvers();
+    const handler = jest.fn(() => ending.promise);
+    await work(handler);
+    await world.pass(500);
+    await world.wait(admin.failJob(group, { topic: group, partition: 0, offset: 1 }, 'Stuck.'));
+    ending.resolve(null);
+    await world.pass(500);
+    expect((await world.wait(admin.listFailed(group))).records).toMatchObject([
+      { offset: 1, reason: 'Stuck.' },
+    ]);
+    await world.pass(40_000);
+    expect(handler).toHaveBeenCalledTimes(3);
   });
 
   test('keeps its mode while it has jobs, and its partitions', async () => {
@@ -292,6 +347,22 @@ describe('a scheduled queue', () => {
       values.map(() => expect.stringContaining('ms since 1970')),
     );
     expect(handler).not.toHaveBeenCalled();
+  });
+
+  test('rejects a key in another partition, where it would cancel nothing', async () => {
+    const client = world.newClient();
+    const topic = 'spread';
+    await world.wait(client.admin.createTopic({ name: topic, partitions: 3 }));
+    const producer = await world.wait(client.producer({ topic }));
+    const own = partitionOf(encodeUtf8('k'), 3);
+    const send = (key: string | null, partition: number) =>
+      world.wait(producer.deliver({ key, value: null, partition }));
+    await send('k', (own + 1) % 3);
+    await world.wait(client.queue({ topic, group: topic, mode: 'scheduled' }));
+    await world.pass(200);
+    await expect(send('k', (own + 1) % 3)).rejects.toThrow('partitioner=murmur2_random');
+    await send('k', own);
+    await send(null, (own + 1) % 3);
   });
 
   test('rejects new jobs at its limit, but no cancellations', async () => {

@@ -5,7 +5,16 @@ import { type Random, between } from '../../../base/system/random.ts';
 import { ALONE_SUFFIX, REASON_LENGTH_MAX, type ShareAck } from '../../../protocol/client/queues.ts';
 import type { PendingRange } from '../../state/pendingRanges.ts';
 import type { ShareConfigs } from '../groups/groupConfigs.ts';
-import { ABANDONED, INTERRUPTED, POSTPONED, SCHEDULED, isBehindKey, isBlocking } from './labels.ts';
+import {
+  ABANDONED,
+  INTERRUPTED,
+  POSTPONED,
+  REVOKED_SUFFIX,
+  SCHEDULED,
+  isBehindKey,
+  isBlocking,
+  isRevoked,
+} from './labels.ts';
 import type { HeldRange } from './heldRange.ts';
 import { type ShareWindow, isLocked } from './shareWindow.ts';
 
@@ -109,6 +118,7 @@ export function released(
   { reason, label }: Pick<HeldRange, 'reason' | 'label'>,
   rules: ShareRules,
 ): HeldRange[] {
+  if (isRevoked(range)) return [failed(range, 'rejected', range.reason)];
   if (range.deliveryCount >= rules.configs.deliveryCountMax)
     return [failed(range, 'exhausted', reason)];
   const backoffMs = backoffMsOf(range, rules.configs);
@@ -132,6 +142,30 @@ export function failed(
 ): HeldRange {
   const kept = reason.slice(0, REASON_LENGTH_MAX).toWellFormed();
   return { ...range, state: 'Dead', label, reason: kept, error: errorOf(reason) };
+}
+
+/**
+ * Returns a running job that fails once its worker has stopped, or its lock has expired. The lock
+ * cannot be renewed, and outlasts a Kafka session.
+ */
+export function revoked(range: HeldRange, reason: string): HeldRange {
+  assert(isLocked(range), 'Only a running job is revoked');
+  const label = range.label + REVOKED_SUFFIX;
+  return { ...failed(range, 'rejected', reason), state: 'Locked', label };
+}
+
+/**
+ * Applies an acknowledgement that is not valid as a whole to the records that its worker still
+ * has, so that one lost job does not make its neighbours run again.
+ */
+export function afterPartialOutcome(
+  range: HeldRange,
+  ack: ShareAck,
+  rules: ShareRules,
+): HeldRange | HeldRange[] | null {
+  if (!isLocked(range) || ack.outcome === 'renew') return range;
+  if (range.label === ack.lockId + REVOKED_SUFFIX) return failed(range, 'rejected', range.reason);
+  return range.label === ack.lockId ? afterOutcome(range, ack, rules) : range;
 }
 
 function errorOf(reason: string): string | undefined {

@@ -9,12 +9,13 @@ import { KeyedSemaphore } from '../../../base/scheduling/keyedSemaphore.ts';
 import { MIB, type NodeId } from '../../../base/units.ts';
 import { within } from '../../../base/scheduling/within.ts';
 import { APIS } from '../../../protocol/client/apis.ts';
-import { type Api, EMPTY, inVersion } from '../../../protocol/client/codec.ts';
+import { type Api, inVersion } from '../../../protocol/client/codec.ts';
 import type {
   AcknowledgeRequest,
   AcknowledgeResponse,
   FailJobRequest,
   FailedAction,
+  FailedJob,
   FailedResolution,
   ReceiveRequest,
   ReceiveResponse,
@@ -98,7 +99,7 @@ export class QueueRouter {
       local.resolveFailed(request, request.action, { listed: request.listed }),
     );
     rpc.handle(UPCOMING_JOBS, (request) => local.upcoming(request));
-    rpc.handle(APIS.FailJob, (request) => local.fail(request).then(() => EMPTY));
+    rpc.handle(APIS.FailJob, (request) => local.fail(request));
     rpc.handle(APIS.Acknowledge, async (request) => ({
       lost: await local.acknowledge(request, request.acks, false),
       lockDurationMs: shareConfigsOf(router.metadata, request.group).lockMs,
@@ -291,8 +292,8 @@ export class QueueRouter {
   }
 
   /** @throws {WalrusError} As `acknowledge`; OFFSET_OUT_OF_RANGE if the job is not pending. */
-  async fail(request: FailJobRequest): Promise<void> {
-    await this.#callLeader(APIS.FailJob, request);
+  fail(request: FailJobRequest): Promise<FailedJob> {
+    return this.#callLeader(APIS.FailJob, request);
   }
 
   /**

@@ -30,10 +30,11 @@ import { type FailedSelection, resolveFailed } from './failedRecords.ts';
 import { FailureHandler } from './failureHandler.ts';
 import { HandoverPause } from './handoverPause.ts';
 import { KeyOrder } from './keyOrder.ts';
-import { ABANDONED, isBehindKey, isBlocking } from './labels.ts';
+import { ABANDONED, isBehindKey, isBlocking, isRevoked } from './labels.ts';
 import {
   type ShareRules,
   afterOutcome,
+  afterPartialOutcome,
   failed,
   holdsLock,
   interrupted,
@@ -41,6 +42,7 @@ import {
   putJoined,
   released,
   restoredRange,
+  revoked,
   undelivered,
 } from './outcomes.ts';
 import { isFullOfFailures, pendingCountMaxOf } from './pendingLimit.ts';
@@ -50,7 +52,7 @@ import { shareLeaderOf } from './shareLeader.ts';
 import { type ReadAllowance, ShareLog, type ShareReads } from './shareLog.ts';
 import { type ShareStore, hasLockEnds, withLockEnds } from './shareStore.ts';
 import type { HeldRange } from './heldRange.ts';
-import { ShareWindow } from './shareWindow.ts';
+import { ShareWindow, isLocked } from './shareWindow.ts';
 import { ShareWriter } from './shareWriter.ts';
 import type { WaitingBudget } from './waitingBudget.ts';
 
@@ -282,9 +284,11 @@ export class SharePartition {
       if (ack.outcome === 'requeue') {
         if (ack.count === 1 && this.#requeue(ack.from)) this.#writer.failures.forget(ack.from);
         else lost.push(at);
-      } else if (isValid(ack))
-        window.edit(ack.from, ack.from + ack.count, (range) => afterOutcome(range, ack, rules));
-      else lost.push(at);
+        continue;
+      }
+      const apply = isValid(ack) ? afterOutcome : afterPartialOutcome;
+      if (apply !== afterOutcome) lost.push(at);
+      window.edit(ack.from, ack.from + ack.count, (range) => apply(range, ack, rules));
     }
     // A renewal shortens a lock if the config has.
     this.#lockEndMs = Math.min(this.#lockEndMs, lockEnd(rules).dueMs);
@@ -301,20 +305,25 @@ export class SharePartition {
       if (this.#freeCount <= 0) return false;
       putJoined(window, undelivered(from));
     } else if (isBlocking(pending)) window.put({ ...undelivered(from), key: pending.key });
-    return pending?.state !== 'Dead';
+    return pending === undefined || (pending.state !== 'Dead' && !isRevoked(pending));
   }
 
   /**
    * Fails a job that runs, retries or is due. The result may be sent only after `store`.
-   * @returns whether it has failed, now or before.
+   * In an ordered queue, a running job stays its key's head until its worker has stopped (Q7).
+   * @returns within how many ms it fails; 0 if it has, now or before; null if it is no such job.
    */
-  fail(offset: number, reason: string): boolean {
+  fail(offset: number, reason: string): number | null {
     const range = this.#window.at(offset);
-    if (range === undefined || isBehindKey(range)) return false;
-    if (range.state !== 'Dead' && !isBlocking(range))
-      this.#window.edit(offset, offset + 1, (part) => failed(part, 'rejected', reason));
+    if (range === undefined || isBehindKey(range)) return null;
+    const { configs, nowMs } = this.#rules();
+    const holdsKey = configs.mode === 'ordered' && range.key !== undefined && isLocked(range);
+    if (range.state !== 'Dead' && !isBlocking(range) && !isRevoked(range))
+      this.#window.edit(offset, offset + 1, (part) =>
+        holdsKey ? revoked(part, reason) : failed(part, 'rejected', reason),
+      );
     this.#wake();
-    return true;
+    return holdsKey ? Math.max(1, Math.ceil(range.dueMs - nowMs)) : 0;
   }
 
   /** Redrives or discards failed records. The result may be sent only after `store`. */

@@ -11,6 +11,7 @@ import { CONFIG_CHANGES } from '../../../../protocol/http/common.ts';
 import {
   ACKNOWLEDGED,
   FAILED,
+  FAILED_JOB,
   type HttpReceived,
   JOBS,
   LISTED,
@@ -139,6 +140,7 @@ export const QUEUE_ROUTES = {
       offset: count,
       reason: optional(string, 'For the list of failed records, or the dead letter.'),
     }),
+    response: FAILED_JOB,
     handle: ({ services, principal }, { queue }, { reason = '', ...job }) =>
       services.queueAdmin.failJob(principal, { ...job, group: queue, reason }),
   }),
