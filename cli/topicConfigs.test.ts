@@ -13,6 +13,9 @@ describe('a setting of a topic', () => {
     ['retention', '7d', { retentionMs: 604_800_000 }],
     ['config', 'preallocate=TRUE', { preallocate: 'true' }],
     ['config', 'flush.ms=default', { 'flush.ms': null }],
+    ['config', 'retention.ms=1000', { 'retention.ms': '1000' }],
+    ['config', 'retention.ms=-1', { 'retention.ms': '-1' }],
+    ['config', 'retention.bytes=0', { 'retention.bytes': '0' }],
     ['local-retention', '1h', { 'local.retention.ms': '3600000' }],
     ['local-retention', 'unlimited', { 'local.retention.ms': '-1' }],
     ['local-retention-bytes', '1GB', { 'local.retention.bytes': '1000000000' }],
@@ -32,6 +35,8 @@ describe('a setting of a topic', () => {
 
   test.each([
     ['retention', '7', '--retention needs a unit: 7s, 7m, 7h or 7d'],
+    ['config', 'retention.ms=7', 'Give a unit, as in --retention 7d'],
+    ['config', 'retention.bytes=50', 'Give a unit, as in --retention-bytes 50GB'],
     ['retention', '3M', '--retention 3M could be months or minutes: write 90d or 3m'],
     ['retention', '10ms', 'from 1s to 36600d, or unlimited, not "10ms"'],
     ['retention-bytes', '20', '--retention-bytes needs a unit: 20MB, 20GB or 20GiB; 20B for bytes'],

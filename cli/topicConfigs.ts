@@ -10,6 +10,9 @@ import { PLAIN_NUMBER, numberFlags, numbersOf, showNumber } from './parsing/numb
 import { UsageError } from './parsing/usageError.ts';
 import { frameRemedy, isHighestRecordLimit } from '../base/net/frameLimit.ts';
 
+/** A smaller retention in milliseconds or bytes is taken for a forgotten unit. */
+const PLAIN_RETENTION_MIN = 1000;
+
 /** Configs whose flags take units. Unlike TOPIC_SETTINGS, they are sent as text. */
 const LOCAL_RETENTION = {
   'local.retention.ms': {
@@ -70,7 +73,19 @@ function configOf(pair: string): [string, string | null] {
   if (text === 'default' && isConfigName(name)) return [name, null];
   const parsed = parseConfig(name, text);
   if (parsed.problem !== undefined) throw new UsageError(`--config ${parsed.problem}`);
+  checkRetention(name, Number(parsed.value));
   return [name, parsed.value];
+}
+
+/** Whoever writes `retention.ms=7` means days, and would lose the topic's records. */
+function checkRetention(name: string, value: number): void {
+  const { retentionMs, retentionBytes } = NUMERIC_CONFIGS;
+  const kind = [retentionMs, retentionBytes].find(({ config }) => config === name);
+  if (kind === undefined || value <= 0 || value >= PLAIN_RETENTION_MIN) return;
+  const example = `--${kind.flag} ${value}${kind.unit === 'ms' ? 'd' : 'GB'}`;
+  throw new UsageError(
+    `--config ${name}=${value} means ${value} ${kind.unit}, which deletes nearly all records. Give a unit, as in ${example}`,
+  );
 }
 
 const SOURCES: Readonly<Record<Exclude<DescribedConfig['source'], 'built-in'>, string>> = {

@@ -2,7 +2,7 @@
 import { useState } from 'react';
 import type { ComponentProps, ReactNode } from 'react';
 import type { Configs, Topic } from '../../protocol/http/topics.ts';
-import { configValueOf } from '../lib/amounts.ts';
+import { configText, configValueOf } from '../lib/amounts.ts';
 import { send, topicPath } from '../lib/api.ts';
 import { age, size } from '../lib/format.ts';
 import { useResource } from '../lib/useResource.ts';
@@ -135,10 +135,10 @@ function ConfigForm({
 
 /** An empty field is a value, as it is for the API. */
 function EditForm({ topic, config }: FormProps): ReactNode {
-  const [shown] = useState(config.value);
+  const [shown] = useState(configText(config.name, config.value));
   const save = async (values: Values): Promise<string> => {
     const value = configValueOf(config.name, values('value'));
-    if (value === shown) return 'Nothing was changed';
+    if (value === configValueOf(config.name, shown)) return 'Nothing was changed';
     await send('PATCH', topicPath(topic), { configs: { [config.name]: value } });
     return `Changed ${config.name}`;
   };

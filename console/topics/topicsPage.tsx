@@ -46,7 +46,7 @@ export function TopicsPage(): ReactNode {
               name="configs"
               rows={3}
               placeholder={'retention.ms=7d\ncleanup.policy=compact'}
-              hint="Optional. One name=value on each line."
+              hint="Optional. One name=value on each line. Times and sizes need a unit."
             />
           </Form>
         </Action>
