@@ -11,9 +11,9 @@ type Choice = string | readonly string[];
 
 const STEADY: Choice = ['steady-16', 'new-steady-16'];
 const WRITE: Choice = ['write-100', 'fixed-100'];
-/** One of each kind of load. */
-const SPEED_ROWS = ['commit-1', STEADY, 'transact-16', 'read-100', WRITE];
-const THREAD_ROWS = ['read-100', WRITE];
+const SPEED_ROWS = [STEADY, 'read-100', WRITE];
+const THREAD_ROWS = [WRITE];
+const CPU_UNIT = 'µs per record';
 const HEADER = ['Workload', 'Unit', 'Walrus', KAFKA_NAME];
 const RATIO_COLUMN = HEADER.length;
 
@@ -26,7 +26,10 @@ export function writeReadmeTable(root: string): void {
   const rows = [
     ...prefixTitles('', selectRows(speeds.rows, SPEED_ROWS)),
     ...prefixTitles('busiest thread: ', selectRows(readSection(page, 'threads').rows, THREAD_ROWS)),
-    ...prefixTitles('30 small services: ', everyday.rows),
+    ...prefixTitles(
+      '30 small services: ',
+      everyday.rows.filter(([, unit]) => unit === CPU_UNIT),
+    ),
   ];
   rewriteMarked(path.join(root, 'README.md'), 'figures', [
     table(HEADER, rows),

@@ -1,4 +1,4 @@
-/** The README's guarantees on real processes. docs/testing.md maps each row to its tests. */
+/** The guarantees of docs/concepts.md on real processes. docs/testing.md lists their tests. */
 import { afterAll, beforeAll, beforeEach, expect, test } from '@jest/globals';
 import fs from 'node:fs';
 import os from 'node:os';

@@ -88,7 +88,7 @@ Suites, by default all:
 
   --short             the short form, as in CI
   --only NAME[,NAME]  only these clients (kcat, java, confluent, kafkajs, walrus) or scenarios (seed, wire,
-                      timing, acl, down, guard, version, compaction, transactions, consumer, share, oauth) or frameworks (streams, quick,
+                      timing, acl, down, guard, version, compaction, transactions, consumer, share, oauth) or frameworks (streams, first, quick,
                       debezium, flink, mirror, franz, user-secret, schema-registry)
   --seed N            the seed of the first random sequence, default: 1
   --count N           random sequences, default: ${FULL.sequences}, or ${SHORT.sequences} with --short

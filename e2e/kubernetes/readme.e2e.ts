@@ -1,4 +1,4 @@
-/** Runs the README's commands for Kubernetes, and then tries the cluster without its Secret. */
+/** Runs the Kubernetes commands of docs/getting-started.md, then tries the cluster without its Secret. */
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import fs from 'node:fs';
 import path from 'node:path';
@@ -11,7 +11,7 @@ import { TestedCluster } from './testedCluster.ts';
 
 const REGISTRY = 'readme.invalid';
 const SECTION = /^## On Kubernetes\n.*?^## /ms.exec(
-  fs.readFileSync(path.join(ROOT, 'README.md'), 'utf8'),
+  fs.readFileSync(path.join(ROOT, 'docs/getting-started.md'), 'utf8'),
 )![0];
 /** The hosts get the image without a registry, instead of by `docker buildx`. */
 const COMMANDS = [...SECTION.matchAll(/```sh\n([^`]+)```/g)]

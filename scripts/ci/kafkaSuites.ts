@@ -24,6 +24,7 @@ export const FRAMEWORKS = [
   'debezium',
   'streams-exactly-once',
   'flink',
+  'first-programs',
   'quick-starts',
   'mirror-maker',
   'streams-disaster',

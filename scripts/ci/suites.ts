@@ -67,15 +67,17 @@ export const PAGES: Readonly<Record<string, readonly string[]>> = {
   examples: ['testing-applications'],
   console: ['http-api'],
   sso: ['single-sign-on', 'ingress'],
+  'kafka/frameworks/first-programs': ['first-program'],
   'kafka/frameworks/migration': ['kafka-migration'],
   'kafka/frameworks/mirror-maker': ['kafka-migration'],
-  'k8s/readme': ['../README'],
+  'k8s/readme': ['getting-started'],
   'k8s/quickstart': ['kubernetes-quickstart'],
   'k8s/monitoring/alerts': ['monitoring'],
   'k8s/pod/service': ['testing-applications'],
 };
 
 const FRAMEWORK_NEEDS: Partial<Record<Framework, Partial<Suite>>> = {
+  'first-programs': { needs: 'go' },
   'franz-go': { needs: 'go' },
   'schema-registry': { needs: 'karapace' },
 };

@@ -6,6 +6,7 @@ import { ServerProcess } from '../../launcher/serverProcess.ts';
 import { ClientProcess } from '../clientProcess.ts';
 import type { Run } from '../outcome.ts';
 import { DEBEZIUM } from './debezium.ts';
+import { FIRST_PROGRAMS } from './firstPrograms.ts';
 import { FLINK } from './flink.ts';
 import { FRANZ_GO } from './franzGo.ts';
 import { MIGRATION } from './migration.ts';
@@ -19,6 +20,7 @@ import { USER_SECRET } from './userSecret.ts';
 
 export const TRIALS: readonly Trial[] = [
   ...STREAMS,
+  FIRST_PROGRAMS,
   QUICK_STARTS,
   DEBEZIUM,
   FLINK,

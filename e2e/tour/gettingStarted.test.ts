@@ -1,13 +1,15 @@
 /**
- * Runs the README's tour as it stands there: real processes on free ports, the commands and the
- * outputs compared.
+ * Runs docs/getting-started.md as it is written: real processes on free ports, the commands and
+ * the outputs compared.
  */
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { execFileSync, spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
+import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
+import { pathToFileURL } from 'node:url';
 import { freeBasePort } from '../../base/testing/ports.ts';
 
 const ROOT = process.cwd();
@@ -22,9 +24,8 @@ interface Step {
 }
 
 /** Commands (`$ ...`) of the tour's shell blocks, each with the lines that follow it. */
-function stepsOf(readme: string): Step[] {
-  const tour = readme.split(/^## /m).find((each) => each.startsWith('Five-minute tour')) ?? '';
-  const blocks = [...tour.matchAll(/```sh\n([\s\S]*?)```/g)].map((match) => match[1] ?? '');
+function stepsOf(page: string): Step[] {
+  const blocks = [...page.matchAll(/```sh\n([\s\S]*?)```/g)].map((match) => match[1] ?? '');
   return blocks.flatMap((block) =>
     block
       .split(/^\$ /m)
@@ -36,7 +37,8 @@ function stepsOf(readme: string): Step[] {
   );
 }
 
-const steps = stepsOf(readFileSync(path.join(ROOT, 'README.md'), 'utf8'));
+const PAGE = readFileSync(path.join(ROOT, 'docs/getting-started.md'), 'utf8');
+const steps = stepsOf(PAGE);
 let folder: string;
 let cluster: ChildProcess;
 let basePort: number;
@@ -84,7 +86,7 @@ test('the tour has its steps', () => {
   expect(steps[1]?.command).toMatch(/^alias walrus=/);
 });
 
-test('every command of the tour prints what the README says', () => {
+test('every command of the tour prints what the page says', () => {
   const alias = steps[1]!.command;
   for (const { command, output } of steps.slice(2)) {
     const env = {
@@ -103,5 +105,22 @@ test('every command of the tour prints what the README says', () => {
       command,
       printed: atOurPorts(output),
     });
+  }
+}, 120_000);
+
+test('the program stops on Ctrl-C, and its group resumes after the last record', async () => {
+  const library = pathToFileURL(path.join(ROOT, 'client/index.ts')).href;
+  const program = atOurPorts(/```js\n(.*?)```/s.exec(PAGE)![1]!).replace('walrus/client', library);
+  for (const line of ['0 three walruses', '1 three walruses']) {
+    const child = spawn(process.execPath, ['--input-type=module', '--eval', program], {
+      stdio: ['ignore', 'pipe', 'inherit'],
+      timeout: START_MS_MAX,
+    });
+    let printed = '';
+    child.stdout.on('data', (chunk: Buffer) => (printed += chunk.toString()));
+    child.stdout.once('data', () => child.kill('SIGINT'));
+    const [code] = (await once(child, 'close')) as unknown[];
+    expect({ code, printed }).toEqual({ code: 0, printed: `${line}\n` });
+    expect(PAGE).toContain(`\`${line}\``);
   }
 }, 120_000);
