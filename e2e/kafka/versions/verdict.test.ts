@@ -2,7 +2,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { expect, test } from '@jest/globals';
 import { CLIENT_VERSIONS } from './clients.ts';
-import { SIDES, formatSymptoms, readResults } from './results.ts';
+import { RUNNABLE_SIDES, SIDES, formatSymptoms, readResults } from './results.ts';
 import type { Symptoms } from './results.ts';
 import { findRegressions } from './verdict.ts';
 
@@ -41,7 +41,7 @@ test('every client has results for every side, and does no worse on Walrus', () 
 test('the manual has the recorded results', () => {
   const results = readResults();
   const rows = CLIENT_VERSIONS.map(({ name, library, version, hasRack }) => {
-    const cells = SIDES.map((side) => formatSymptoms(results[side][name] ?? {}));
+    const cells = RUNNABLE_SIDES.map((side) => formatSymptoms(results[side][name] ?? {}));
     return `| ${library} ${version}${hasRack ? ', with a rack' : ''} | ${cells.join(' | ')} |\n`;
   });
   const expected = readFileSync(MANUAL, 'utf8').replace(
