@@ -18,7 +18,9 @@ Flags of \`walrus node\` override the environment, which overrides the configura
   (\`WALRUS_..._SERVICE_HOST\`, \`tcp://...\`).
 - **File**: \`--config FILE\` or \`WALRUS_CONFIG=FILE\`. It holds one JSON object: \`{"maxFrameBytes": "2MiB", "join": ["a:6001"]}\`.
 
-The default units are bytes and milliseconds. Unknown, out-of-range or conflicting settings prevent startup and are reported together (\`INVALID_CONFIG\`).
+A size has the unit KiB, MiB or GiB, and a time ms, s, m, h or d. The default units are bytes and milliseconds. For a list, separate the items by commas, or repeat the setting.
+
+Unknown, out-of-range or conflicting settings prevent startup and are reported together (\`INVALID_CONFIG\`).
 
 Retention is a [topic setting](#topic-settings). This file is generated from \`node/config/settings/\` and \`base/configs/storedConfigs.ts\`.
 `;
@@ -94,6 +96,11 @@ function topicTable(): string {
   return [head, ...rows].join('\n');
 }
 
+/** Leaves out what the introduction says of all settings. */
+function shortRangeOf(range: string): string {
+  return range.replace(/ \(units .*?\)/, '').replace(/; separate several by .*/, ' (a list)');
+}
+
 function entryOf(name: SettingName): string {
   const setting = settingOf(name);
   const flags = flagsOf(name).map((flag) => `\`--${flag}\``);
@@ -105,7 +112,7 @@ function entryOf(name: SettingName): string {
     setting.description,
     '',
     `- ${[...flags, ...variables].join(', ')}`,
-    `- Value: ${setting.range}`,
+    `- Value: ${shortRangeOf(setting.range)}`,
     `- Default: ${value === '' ? 'empty' : `\`${value}\``}`,
     '',
   ].join('\n');
