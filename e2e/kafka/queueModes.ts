@@ -1,4 +1,4 @@
-/** Ordered and scheduled queues with each kind of worker. A worker fails the jobs named `bad-…`. */
+/** Ordered and scheduled queues with each kind of worker. */
 import type { Client, ProducerRecord } from '../../client/index.ts';
 import { waitFor } from '../../scripts/tools/wait.ts';
 import type { ClientProcess } from './clientProcess.ts';
@@ -7,7 +7,9 @@ const PARTITIONS = 3;
 const KEYS = ['a', 'b', 'c', 'd', 'e', 'f'];
 const BACKOFF_MS = 1000;
 const DELAY_MS = 3000;
-const STEP_MS_MAX = 90_000;
+const STEP_MS_MAX = 60_000;
+/** A worker fails the jobs that do not begin with this. */
+const GOOD = 'good-';
 
 /** When each job was done, in the order of that. */
 type Done = Map<string, number>;
@@ -25,7 +27,9 @@ interface Jobs {
 
 function orderedJobs(nowMs: number): Jobs {
   const valuesOf = (key: string): string[] => Array.from({ length: 20 }, (_, at) => key + at);
-  const records = KEYS.flatMap((key) => valuesOf(key).map((value) => ({ key, value })));
+  const records = KEYS.flatMap((key) =>
+    valuesOf(key).map((value) => ({ key, value: GOOD + value })),
+  );
   const isInOrder = (done: Done, key: string): boolean =>
     [...done.keys()].filter((job) => job.startsWith(key)).join() === valuesOf(key).join();
   return {
@@ -41,9 +45,9 @@ function scheduledJobs(nowMs: number): Jobs {
   const runAtMs = nowMs + DELAY_MS;
   return {
     records: [
-      ...KEYS.map((key) => ({ key, value: key, runAtMs })),
+      ...KEYS.map((key) => ({ key, value: GOOD + key, runAtMs })),
       { key: 'a', value: null },
-      { key: 'b', value: 'z', runAtMs },
+      { key: 'b', value: `${GOOD}z`, runAtMs },
     ],
     check(done) {
       const jobs = [...done.keys()].sort().join('');
@@ -72,9 +76,9 @@ export async function checkMode(
   await client.admin.createTopic({ name, partitions: PARTITIONS });
   await client.admin.alterQueue(name, { mode, deadLetterTopic: `${name}.dead`, configs });
   const done: Done = new Map();
-  const worker = startWorker(name, (job) => done.set(job, Date.now()));
+  const worker = startWorker(name, (job) => done.set(job.slice(GOOD.length), Date.now()));
   const producer = await client.producer({ topic: name });
-  await producer.deliver({ value: 'ready' });
+  await producer.deliver({ value: `${GOOD}ready` });
   await waitFor('the worker starts', STEP_MS_MAX, () => done.delete('ready'));
   const { records, check } = MODES[mode](Date.now());
   await Promise.all(records.map((record) => producer.deliver(record)));
