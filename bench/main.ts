@@ -12,6 +12,7 @@ import { writeContests } from './contestTable.ts';
 import { runServices } from './everyday/everyday.ts';
 import { runHeadline } from './headline/headline.ts';
 import { ROOT, versionOf } from './headline/sides.ts';
+import { runInterfaces } from './interfaces/interfaces.ts';
 import { AGED } from './items/aged.ts';
 import { BULLMQ_ITEMS } from './items/bullMq.ts';
 import { EMBEDDED_ITEMS } from './items/embedded.ts';
@@ -169,4 +170,5 @@ const [word, ...rest] = process.argv.slice(2);
 if (word === '--headline') await runHeadline(rest, machineOf(conditions()));
 else if (word === '--everyday' || word === '--capacity')
   await runServices(word, rest, machineOf(conditions()));
+else if (word === '--interfaces') await runInterfaces(rest, machineOf(conditions()));
 else await main(process.argv.slice(2));

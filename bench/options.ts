@@ -21,6 +21,7 @@ export function usage(items: readonly string[]): string {
   --headline           as the first option: beside Kafka, with its Java client; has its own --help
   --everyday           the same for many small producers, and consumers that wait at the tail
   --capacity           the same at rising rates, until latency bends
+  --interfaces         as the first option: each feature through each interface; has its own --help
   --only NAME[,NAME]   only these items, or those whose names begin so; default: append, durable and topics
   --no-write           with spool, nats, bullmq or kafka-scale-out: leaves the documents as they are
   --seconds N          about how long one leg lasts, default 3
