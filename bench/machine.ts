@@ -6,7 +6,12 @@ import process from 'node:process';
 
 /** Makes Linux forget the pages of the arenas below a directory. */
 export function dropArenasFromCache(directory: string): void {
-  for (const name of fs.globSync('**/storage/arena-*', { cwd: directory })) {
+  dropFromCache(directory, ['**/storage/arena-*']);
+}
+
+/** The same for the files that match any of these patterns. */
+export function dropFromCache(directory: string, patterns: string[]): void {
+  for (const name of fs.globSync(patterns, { cwd: directory })) {
     const input = `if=${path.join(directory, name)}`;
     execFileSync('dd', [input, 'iflag=nocache', 'count=0', 'status=none']);
   }

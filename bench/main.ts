@@ -14,6 +14,7 @@ import { runHeadline } from './headline/headline.ts';
 import { ROOT, versionOf } from './headline/sides.ts';
 import { runInterfaces } from './interfaces/interfaces.ts';
 import { AGED } from './items/aged.ts';
+import { BACKLOG } from './items/backlog.ts';
 import { BULLMQ_ITEMS } from './items/bullMq.ts';
 import { EMBEDDED_ITEMS } from './items/embedded.ts';
 import { FIRST_RECORD } from './items/firstRecord.ts';
@@ -38,6 +39,7 @@ const ITEMS: readonly BenchItem[] = [
   ...EMBEDDED_ITEMS,
   FIRST_RECORD,
   AGED,
+  BACKLOG,
   REPLACE_NODE,
   SCHEMA_LOOKUP,
   SCALE_OUT,

@@ -28,6 +28,7 @@ import { memoryLimitBytes } from './io/process/containerMemory.ts';
 import { ClientPorts } from './io/net/clientPorts.ts';
 import { CompactorThread } from './io/threads/compactorThread.ts';
 import { RecompressorThread } from './io/threads/recompressorThread.ts';
+import { UnpackerThread } from './io/threads/unpackerThread.ts';
 import { ConsoleLogger } from './io/logs/consoleLogger.ts';
 import { createMetricsFilter } from './io/metrics/metricsPrivacy.ts';
 import { startHttpServer } from './io/http/httpServer.ts';
@@ -140,6 +141,7 @@ class NodeProcess implements RunningNode, AdminNode {
   readonly #compactor: CompactorThread;
   readonly #stores: RealStores;
   readonly #recompressor: RecompressorThread;
+  readonly #unpacker: UnpackerThread;
   readonly #schemas: SchemaRegistry;
   #peerAddress = '';
   #node: WalrusNode | null = null;
@@ -168,6 +170,7 @@ class NodeProcess implements RunningNode, AdminNode {
     this.#stores = new RealStores(settings, this.#clock);
     this.#compactor = new CompactorThread(this.#clock);
     this.#recompressor = new RecompressorThread(this.#logger);
+    this.#unpacker = new UnpackerThread(this.#logger);
     this.#schemas = new SchemaRegistry(settings, this.#clock, logger);
     this.#audit = new AuditLog(auditLoggerOf(settings, logger), this.#clock);
     this.startedAtMs = this.#clock.wallMs();
@@ -360,6 +363,7 @@ class NodeProcess implements RunningNode, AdminNode {
         metrics: this.#metrics,
         buffers: this.#buffers,
         compactor: this.#compactor,
+        unpacker: this.#unpacker,
         openStore: this.#stores.open,
         heapBytes: heapBytes(),
         cpuMs,
@@ -471,6 +475,7 @@ class NodeProcess implements RunningNode, AdminNode {
     this.#stores.close();
     await shutdown.step('ending compaction', CLOSE_MS_MAX, () => this.#compactor.close());
     await shutdown.step('ending recompression', CLOSE_MS_MAX, () => this.#recompressor.close());
+    await shutdown.step('ending the reading thread', CLOSE_MS_MAX, () => this.#unpacker.close());
     await shutdown.step('closing the peer port', CLOSE_MS_MAX, () => this.#transport.stop());
   }
 

@@ -32,6 +32,7 @@ import { ClusterEntry, isBootRegistered, onceRegistered } from './start/clusterE
 import type { NodeParts } from './start/nodeParts.ts';
 import { Controller } from './controller/controller.ts';
 import type { CompactorPort } from './compaction/compactor.ts';
+import type { Unpacker } from './storage/read/batchUnpacker.ts';
 import { DiskSpace } from './segments/diskSpace.ts';
 import { Drain } from './segments/lead/drain.ts';
 import { Heartbeat } from './segments/heartbeat.ts';
@@ -89,6 +90,8 @@ export interface World {
   readonly buffers: BufferPool;
   /** Where compaction decodes and filters records. */
   readonly compactor: CompactorPort;
+  /** Verifies old records for fetches. Default: the node's own thread. */
+  readonly unpacker?: Unpacker;
   readonly openStore: OpenStore;
   /** The limit of the heap, if there is one. */
   readonly heapBytes?: number | undefined;
@@ -346,11 +349,12 @@ export class WalrusNode {
   }
 
   #openStorage(): Promise<Engine> {
-    const { clock, disk, logger, random } = this.#world;
-    const { nodeId, clusterId, directWrites } = this.#options;
+    const { clock, disk, logger, random, unpacker } = this.#world;
+    const { nodeId, clusterId, directWrites, preparedBytesMin } = this.#options;
+    const preparedReads = { unpacker, bytesMin: preparedBytesMin };
     const expected = clusterId === '' ? { nodeId } : { nodeId, clusterId };
     const queue = disk.openQueue(clock);
-    const options = { disk, queue, clock, random, logger, expected, directWrites };
+    const options = { disk, queue, clock, random, logger, expected, directWrites, preparedReads };
     return this.opening.open(options, () => this.#throwIfStopped());
   }
 

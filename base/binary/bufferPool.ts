@@ -32,6 +32,8 @@ const SMALL_CLASS_BYTES = [1, 2, 4, 8, 16, 32].map((size) => size * KIB);
 const SMALL_CLASS_SHARE = 1 / 16;
 /** Rounding up less than this would multiply the memory of a backlog. */
 const SMALL_BYTES_MIN = 256;
+/** The share of the pool's bound that the buffers of `takeMovable` may have. */
+const MOVABLE_SHARE = 1 / 2;
 const POISON = 0xdb;
 
 /** Gives a buffer of at least a size. */
@@ -56,6 +58,7 @@ export class BufferPool implements BufferSource {
   readonly #options: BufferPoolOptions;
   readonly #free: Uint8Array<ArrayBuffer>[][] = CLASS_BYTES.map(() => []);
   readonly #freeSmall: Uint8Array<ArrayBuffer>[][] = SMALL_CLASS_BYTES.map(() => []);
+  readonly #freeMovable: Uint8Array<ArrayBuffer>[][] = CLASS_BYTES.map(() => []);
   #freeBytes = 0;
 
   constructor(options: BufferPoolOptions) {
@@ -80,6 +83,16 @@ export class BufferPool implements BufferSource {
     return this.#reuse(this.#freeSmall[index], SMALL_CLASS_BYTES[index] ?? sizeBytes);
   }
 
+  /**
+   * As `take`, for a buffer that is moved to another thread and back. That empties all its earlier
+   * views, whose lengths other users still count on, so these buffers are kept apart.
+   */
+  takeMovable(sizeBytes: number): Uint8Array<ArrayBuffer> {
+    if (sizeBytes < POOLED_BYTES_MIN) return new Uint8Array(sizeBytes);
+    const index = CLASS_BYTES.findIndex((bytes) => bytes >= sizeBytes);
+    return this.#reuse(this.#freeMovable[index], CLASS_BYTES[index] ?? sizeBytes);
+  }
+
   #reuse(free: Uint8Array<ArrayBuffer>[] | undefined, sizeBytes: number): Uint8Array<ArrayBuffer> {
     const found = free?.pop();
     if (found === undefined) return new Uint8Array(sizeBytes);
@@ -90,13 +103,25 @@ export class BufferPool implements BufferSource {
   /** Takes back a whole buffer. Nothing else may use it any more. */
   give(buffer: Uint8Array<ArrayBuffer>): void {
     const { length } = buffer;
-    const { spoils, maxFreeBytes } = this.#options;
-    if (spoils === true) buffer.fill(POISON);
     const isSmall = length <= POOLED_BYTES_MIN;
     const index = (isSmall ? SMALL_CLASS_BYTES : CLASS_BYTES).indexOf(length);
     const free = index < 0 ? undefined : (isSmall ? this.#freeSmall : this.#free)[index];
-    if (free === undefined || this.#freeBytes + length > maxFreeBytes) return;
-    if (isSmall && free.length * length >= SMALL_CLASS_SHARE * maxFreeBytes) return;
+    const smallBytesMax = SMALL_CLASS_SHARE * this.#options.maxFreeBytes;
+    const isFull = isSmall && (free?.length ?? 0) * length >= smallBytesMax;
+    this.#keep(buffer, isFull ? undefined : free);
+  }
+
+  /** As `give`, for a buffer of `takeMovable`. */
+  giveMovable(buffer: Uint8Array<ArrayBuffer>): void {
+    const keptBytes = this.#freeMovable.flat().reduce((sum, { length }) => sum + length, 0);
+    const isFull = keptBytes + buffer.length > MOVABLE_SHARE * this.#options.maxFreeBytes;
+    this.#keep(buffer, isFull ? undefined : this.#freeMovable[CLASS_BYTES.indexOf(buffer.length)]);
+  }
+
+  #keep(buffer: Uint8Array<ArrayBuffer>, free: Uint8Array<ArrayBuffer>[] | undefined): void {
+    const { spoils, maxFreeBytes } = this.#options;
+    if (spoils === true) buffer.fill(POISON);
+    if (free === undefined || this.#freeBytes + buffer.length > maxFreeBytes) return;
     assert(!free.includes(buffer), 'A buffer is given back once');
     free.push(buffer);
     this.#freeBytes += buffer.length;

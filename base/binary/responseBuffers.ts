@@ -5,22 +5,29 @@
 import type { BufferPool, BufferSource } from './bufferPool.ts';
 
 export class ResponseBuffers implements BufferSource {
-  readonly #pool: BufferPool;
+  readonly pool: BufferPool;
   #taken: Uint8Array<ArrayBuffer>[] = [];
+  #adopted: Uint8Array<ArrayBuffer>[] = [];
 
   constructor(pool: BufferPool) {
-    this.#pool = pool;
+    this.pool = pool;
   }
 
   /** A buffer of at least this size, which is part of the response. */
   take(sizeBytes: number): Uint8Array<ArrayBuffer> {
-    const buffer = this.#pool.take(sizeBytes);
+    const buffer = this.pool.take(sizeBytes);
     this.#taken.push(buffer);
     return buffer;
   }
 
+  /** Makes a whole buffer of the pool's `takeMovable` part of the response. */
+  adopt(buffer: Uint8Array<ArrayBuffer>): void {
+    this.#adopted.push(buffer);
+  }
+
   /** Nothing reads the response any more, or what was taken for it is not used. */
   release(): void {
-    for (const buffer of this.#taken.splice(0)) this.#pool.give(buffer);
+    for (const buffer of this.#taken.splice(0)) this.pool.give(buffer);
+    for (const buffer of this.#adopted.splice(0)) this.pool.giveMovable(buffer);
   }
 }

@@ -115,7 +115,8 @@ async function authenticate(socket: net.Socket, { user, password }: Login): Prom
 
 function nextFrame(socket: net.Socket): Promise<Uint8Array> {
   return new Promise((resolve, reject) => {
-    let read = Buffer.alloc(0);
+    const chunks: Buffer[] = [];
+    let sizeBytes = 0;
     const timer = setTimeout(() => {
       reject(new Error(`no response within ${RESPONSE_MS_MAX} ms`));
       socket.destroy();
@@ -125,11 +126,14 @@ function nextFrame(socket: net.Socket): Promise<Uint8Array> {
       reject(new Error('the connection closed without a response'));
     };
     const onData = (chunk: Buffer): void => {
-      read = Buffer.concat([read, chunk]);
-      if (read.length < LENGTH_BYTES || read.length < LENGTH_BYTES + read.readUInt32BE()) return;
+      chunks.push(chunk);
+      sizeBytes += chunk.length;
+      if (sizeBytes < LENGTH_BYTES) return;
+      if (sizeBytes < LENGTH_BYTES + Buffer.concat(chunks, LENGTH_BYTES).readUInt32BE()) return;
       clearTimeout(timer);
       socket.off('data', onData).off('close', onClose);
-      resolve(new Uint8Array(read.subarray(LENGTH_BYTES)));
+      const { buffer, byteOffset } = Buffer.concat(chunks);
+      resolve(new Uint8Array(buffer, byteOffset + LENGTH_BYTES, sizeBytes - LENGTH_BYTES));
     };
     socket.on('data', onData).on('close', onClose);
   });

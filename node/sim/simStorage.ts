@@ -1,4 +1,4 @@
-/** The engine's ways to write, scaled down so that the few small records of a run take them. */
+/** The engine's ways to write and read, scaled down so that the few small records of a run take them. */
 import { KIB } from '../../base/units.ts';
 import type { WalrusNodeOptions } from '../start/nodeOptions.ts';
 import type { ErasureTiming } from '../storage/erasure/eraser.ts';
@@ -7,7 +7,7 @@ import type { StreamRules } from '../storage/write/streamWriter.ts';
 
 export interface SimStorage extends Pick<
   WalrusNodeOptions,
-  'journal' | 'directWrites' | 'erasure'
+  'journal' | 'directWrites' | 'erasure' | 'preparedBytesMin'
 > {
   /** What producers add to each batch, as the key of its first record. */
   readonly paddingBytes: number;
@@ -36,6 +36,7 @@ export const SIM_STORAGE = {
     erasure: ERASURE,
     paddingBytes: 0,
     isCold: true,
+    preparedBytesMin: 256,
   },
   direct: {
     journal: JOURNAL,
@@ -43,5 +44,6 @@ export const SIM_STORAGE = {
     erasure: ERASURE,
     paddingBytes: 4 * KIB,
     isCold: true,
+    preparedBytesMin: 256,
   },
 } as const satisfies Record<string, SimStorage>;

@@ -147,7 +147,7 @@ export class Engine implements StorageEngine {
     const commit = new GroupCommit({ queue, catalog, journal, clock, sync, replicaRecords });
     commit.onHealthChange = (health) => this.#onHealthChange(health);
     this.scrubFile = new ScrubFile(disk, commit, checkpoint);
-    const deviceReads = new DeviceReads(disk, arenas, clock, commit.syncTimes);
+    const deviceReads = new DeviceReads(arenas, commit.syncTimes, options);
     this.#context = {
       arenas,
       allocator,

@@ -95,6 +95,21 @@ export const READING_BUGS: readonly PlantedBug[] = [
     ],
   },
   {
+    name: 'PreparedOnTheLoop',
+    focus: 'directWrites',
+    rule: 'disk queue',
+    what: 'the event loop fills the buffer of a prepared read',
+    foundBy: ['LoopNeverWaits'],
+    seeds: 20,
+    changes: [
+      {
+        file: 'node/storage/read/pageLoader.ts',
+        find: 'await this.#arenas.readAside(into.subarray(at, at + end - address), address);',
+        replace: 'this.#arenas.readStored(into.subarray(at, at + end - address), address);',
+      },
+    ],
+  },
+  {
     name: 'SealedEndTakenForLast',
     rule: 'end',
     what: 'a node with stale metadata takes the end of a closed segment for the end of the partition',

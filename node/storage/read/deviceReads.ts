@@ -3,7 +3,8 @@
  * touch pages that this process has just written or loaded. Any other read is interrupted, the
  * thread pool loads what it needs, and it starts over.
  *
- * A load only fills the page cache, so nothing has to stay valid meanwhile.
+ * A load only fills the page cache, so nothing has to stay valid meanwhile. The large reads of a
+ * fetch are made by threads as a whole (preparedReads.ts).
  */
 import { assert } from '../../../base/assert.ts';
 import type { Clock } from '../../../base/system/clock.ts';
@@ -11,6 +12,7 @@ import type { Disk } from '../../../base/system/disk.ts';
 import type { ArenaSet } from '../space/arenaSet.ts';
 import { PageLoader } from './pageLoader.ts';
 import type { Line } from './pageLoader.ts';
+import { PreparedReads, type PreparedReadOptions } from './preparedReads.ts';
 import type { ByteRange, Seek } from './seek.ts';
 
 /** While a commit takes this long, a page that was evicted early could block for as long. */
@@ -43,7 +45,14 @@ export interface Walk {
   readonly isTargetRecent: boolean;
 }
 
+interface DeviceReadsOptions {
+  readonly disk: Disk;
+  readonly clock: Clock;
+  readonly preparedReads?: PreparedReadOptions | undefined;
+}
+
 export class DeviceReads {
+  readonly prepared: PreparedReads;
   readonly #canWait: boolean;
   readonly #loader: PageLoader;
   readonly #commits: { readonly ageMs: number };
@@ -55,10 +64,15 @@ export class DeviceReads {
   /** Resolves once the interrupted read has what it needs. */
   #loaded: Promise<unknown> = Promise.resolve();
 
-  constructor(disk: Disk, arenas: ArenaSet, clock: Clock, commits: { readonly ageMs: number }) {
+  constructor(
+    arenas: ArenaSet,
+    commits: { readonly ageMs: number },
+    { disk, clock, preparedReads = {} }: DeviceReadsOptions,
+  ) {
     this.#canWait = disk.isCached !== true;
     this.#commits = commits;
     this.#loader = new PageLoader(arenas, clock);
+    this.prepared = new PreparedReads(arenas, this.#loader, clock, preparedReads);
     arenas.beforeRead = (address, end) => {
       if (this.isGuarded) this.require([{ address, end }]);
     };
@@ -118,6 +132,16 @@ export class DeviceReads {
     return this.canInterrupt && !this.#isWalkCached;
   }
 
+  /** Whether a client's read is being attempted. Prepared reads never give way, so only it has them. */
+  get isClientAttempt(): boolean {
+    return this.canInterrupt && this.#reader === 'client';
+  }
+
+  /** Whether the present walk is a replay that may have its read prepared now. */
+  get mayPrepare(): boolean {
+    return this.isGuarded && !this.#isWalkUrgent && !this.#loader.isFull;
+  }
+
   /** Interrupts a guarded walk unless these ranges have just been loaded. */
   require(ranges: readonly ByteRange[]): void {
     const loader = this.#loader;
@@ -165,5 +189,6 @@ export class DeviceReads {
   /** The arenas are about to be closed. */
   stop(): void {
     this.#loader.stop();
+    this.prepared.stop();
   }
 }

@@ -1,4 +1,7 @@
-/** Reads parts of the arenas into the page cache in the thread pool, and remembers which. */
+/**
+ * Reads parts of the arenas in the thread pool: into the page cache, remembering which, or into a
+ * buffer.
+ */
 import type { Clock } from '../../../base/system/clock.ts';
 import { PAGE_BYTES } from '../../../base/system/disk.ts';
 import { KIB, MIB } from '../../../base/units.ts';
@@ -33,6 +36,13 @@ interface Load extends PromiseWithResolvers<undefined> {
   isBackground: boolean;
 }
 
+/** A read whose bytes are kept. It waits among the usual loads. */
+interface BufferRead {
+  readonly into: Uint8Array;
+  readonly ranges: readonly ByteRange[];
+  readonly resolve: (isRead: boolean) => void;
+}
+
 /** Null if they cannot be read, and undefined if that says nothing about the disk. */
 type SeekBytes = Uint8Array | null | undefined;
 
@@ -44,7 +54,9 @@ interface SeekRead {
 export class PageLoader {
   readonly #arenas: ArenaSet;
   readonly #clock: Clock;
-  readonly #queue: Load[] = [];
+  readonly #queue: (Load | BufferRead)[] = [];
+  /** Of the `BufferRead`s that are queued or under way. */
+  #bufferBytes = 0;
   /** These alternate with the others, so that neither kind starves. */
   readonly #urgentQueue: Load[] = [];
   #isUrgentNext = true;
@@ -85,12 +97,12 @@ export class PageLoader {
   }
 
   mayReadAhead(line: Line): boolean {
-    const bytes = line === 'background' ? this.#pending.size * UNIT_BYTES : this.#clientBytes;
-    return bytes < QUEUED_BYTES_MAX / 2;
+    const bytes = line === 'background' ? this.#backgroundUnitCount * UNIT_BYTES : 0;
+    return bytes + this.#clientBytes < QUEUED_BYTES_MAX / 2;
   }
 
   get #clientBytes(): number {
-    return (this.#pending.size - this.#backgroundUnitCount) * UNIT_BYTES;
+    return (this.#pending.size - this.#backgroundUnitCount) * UNIT_BYTES + this.#bufferBytes;
   }
 
   get isFull(): boolean {
@@ -115,6 +127,34 @@ export class PageLoader {
     if (line !== 'background') for (const load of loads) this.#promote(load);
     this.#startLoads();
     return Promise.all([...loads].map(({ promise }) => promise));
+  }
+
+  /**
+   * Fills a buffer with these ranges, one after the other. After `stop`, it never resolves.
+   * @returns whether all could be read
+   */
+  readInto(into: Uint8Array, ranges: readonly ByteRange[]): Promise<boolean> {
+    return new Promise((resolve) => {
+      this.#bufferBytes += bytesIn(ranges);
+      this.#queue.push({ into, ranges, resolve });
+      this.#startLoads();
+    });
+  }
+
+  async #runBufferRead({ into, ranges, resolve }: BufferRead): Promise<void> {
+    this.#runningCount += 1;
+    let at = 0;
+    for (const { address, end } of ranges) {
+      const error = await this.#arenas.readAside(into.subarray(at, at + end - address), address);
+      if (this.#isStopped) return;
+      if (error) break;
+      at += end - address;
+    }
+    this.#runningCount -= 1;
+    this.#bufferBytes -= bytesIn(ranges);
+    this.#loadedBytes += at;
+    resolve(at === bytesIn(ranges));
+    this.#startLoads();
   }
 
   /** A client needs what background work has asked for. */
@@ -185,8 +225,9 @@ export class PageLoader {
     this.#generationMs += ageMs;
   }
 
-  #enqueue(queue: Load[], unit: number): Load {
-    let load = queue.at(-1);
+  #enqueue(queue: (Load | BufferRead)[], unit: number): Load {
+    const last = queue.at(-1);
+    let load = last && 'into' in last ? undefined : last;
     const isArenaStart = (unit * UNIT_BYTES) % ARENA_BYTES === 0;
     if (load?.endUnit !== unit || unit - load.firstUnit >= UNITS_PER_LOAD || isArenaStart) {
       const isBackground = queue === this.#backgroundQueue;
@@ -215,11 +256,11 @@ export class PageLoader {
       }
       const load = this.#nextLoad();
       if (load === undefined) return;
-      void this.#run(load);
+      void ('into' in load ? this.#runBufferRead(load) : this.#run(load));
     }
   }
 
-  #nextLoad(): Load | undefined {
+  #nextLoad(): Load | BufferRead | undefined {
     const isIdle = this.#queue.length + this.#urgentQueue.length === 0;
     if (this.#backgroundQueue.length > 0) {
       this.#overtakenCount += 1;
@@ -262,6 +303,10 @@ export class PageLoader {
       if (error?.code === 'DISK_FAILED') this.#arenas.unreadable.add(address + at, error);
     }
   }
+}
+
+function bytesIn(ranges: readonly ByteRange[]): number {
+  return ranges.reduce((sum, { address, end }) => sum + end - address, 0);
 }
 
 function unitsOf(ranges: readonly ByteRange[]): number[] {

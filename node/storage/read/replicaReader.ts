@@ -1,27 +1,17 @@
-/**
- * Reads whole batches of a replica: large slices from the page cache, from which the frame headers
- * are removed in place. A large read is verified at once, against the checksum that follows from
- * those of its batches. That finds the same damage in under half the time.
- */
+/** Reads whole batches of a replica on the caller's thread, in large slices from the page cache. */
+import { assertDefined } from '../../../base/assert.ts';
 import { NEW_BUFFERS } from '../../../base/binary/bufferPool.ts';
 import type { BufferSource } from '../../../base/binary/bufferPool.ts';
-import { combineCrc32c, crc32c, portableCrc32c } from '../../../base/binary/crc32c.ts';
-import { KIB } from '../../../base/units.ts';
-import { damageError, unreadable } from '../replica/damage.ts';
-import {
-  decodeFrame,
-  FRAME_HEADER_BYTES,
-  FRAME_PEEK_BYTES,
-  frameBytes,
-  newFrame,
-  type Frame,
-} from '../blocks/frame.ts';
-import { blockBytes } from '../geometry.ts';
-import type { LogCursor, ReplicaLog } from '../replica/replicaLog.ts';
-import type { StorageContext } from '../storageContext.ts';
-import { BATCH_FIELD, computeBatchCrc } from '../../../protocol/recordBatch.ts';
 import type { WalrusError } from '../../../base/errors.ts';
-import type { BlockRef } from '../catalog/replicaRecord.ts';
+import { KIB } from '../../../base/units.ts';
+import { FRAME_PEEK_BYTES, frameBytes, type Frame } from '../blocks/frame.ts';
+import { blockBytes } from '../geometry.ts';
+import { damageError, unreadable } from '../replica/damage.ts';
+import type { ReplicaLog } from '../replica/replicaLog.ts';
+import type { LogCursor } from './preparedReads.ts';
+import type { ArenaSet } from '../space/arenaSet.ts';
+import type { StorageContext } from '../storageContext.ts';
+import { BatchUnpacker } from './batchUnpacker.ts';
 
 const JOINT_CHECK_BYTES_MIN = 32 * KIB;
 
@@ -45,124 +35,41 @@ export interface ReadOptions {
   readonly buffers: BufferSource | undefined;
 }
 
-/** One read: a buffer that fills from the front. */
-class BatchReading {
-  readonly #context: StorageContext;
-  readonly #log: ReplicaLog;
-  readonly #limit: number;
-  readonly #bytes: Uint8Array<ArrayBuffer>;
-  readonly #view: DataView;
-  readonly #frame = newFrame();
-  #length = 0;
-  #nextOffset: number;
-  #damage: WalrusError | null = null;
-  #isDone = false;
-  /** What the checksum of all batches so far must be; null if each is verified alone. */
-  #expectedCrc: number | null = null;
-
-  constructor(
-    context: StorageContext,
-    log: ReplicaLog,
-    options: ReadOptions,
-    bytes: Uint8Array<ArrayBuffer>,
-  ) {
-    this.#context = context;
-    this.#log = log;
-    this.#limit = options.limit;
-    this.#nextOffset = options.baseOffset;
-    this.#bytes = bytes;
-    this.#view = new DataView(this.#bytes.buffer, this.#bytes.byteOffset);
-  }
-
-  /** Verifies all batches together. @returns null if any of them is damaged. */
-  runJointly(cursor: LogCursor): BatchesRead | null {
-    this.#expectedCrc = 0;
-    const read = this.run(cursor);
-    return crc32c(read.bytes) === this.#expectedCrc ? read : null;
-  }
-
-  run(cursor: LogCursor): BatchesRead {
-    while (!this.#isDone) {
-      const block = this.#log.settle(cursor);
-      const remaining = this.#bytes.length - this.#length;
-      const count = Math.min(block.end - cursor.position, remaining);
-      if (count < FRAME_PEEK_BYTES) break;
-      const slice = this.#bytes.subarray(this.#length, this.#length + count);
-      try {
-        this.#context.arenas.read(slice, block.address + cursor.position);
-      } catch (error) {
-        this.#fail(block, cursor.position, unreadable(error));
-        break;
-      }
-      const taken = this.#takeFrames(block, cursor.position, this.#length + count);
-      cursor.position += taken;
-      if (taken === 0) break;
+/** @returns null if a joint check has found that any of the batches is damaged. */
+function readInto(
+  bytes: Uint8Array,
+  { arenas, log }: { readonly arenas: ArenaSet; readonly log: ReplicaLog },
+  options: ReadOptions,
+  isJoint: boolean,
+): BatchesRead | null {
+  const unpacker = new BatchUnpacker(bytes, options, isJoint);
+  const cursor = { ...options.cursor };
+  let damage: WalrusError | null = null;
+  while (!unpacker.isDone && damage === null) {
+    const block = log.settle(cursor);
+    const { position } = cursor;
+    const start = unpacker.length;
+    const length = Math.min(block.end - position, bytes.length - start);
+    if (length < FRAME_PEEK_BYTES) break;
+    let problem: string | null = null;
+    try {
+      arenas.read(bytes.subarray(start, start + length), block.address + position);
+    } catch (error) {
+      problem = unreadable(error);
     }
-    const bytes = this.#bytes.subarray(0, this.#length);
-    return { bytes, nextOffset: this.#nextOffset, cursor, damage: this.#damage };
-  }
-
-  /**
-   * Removes the frame headers from a slice that ends at `end`. Returns how many bytes of the block
-   * the frames took.
-   */
-  #takeFrames(block: BlockRef, position: number, end: number): number {
-    let at = this.#length;
-    const start = at;
-    while (!this.#isDone && at + FRAME_PEEK_BYTES <= end) {
-      const frame = this.#frame;
-      if (!this.#decode(block, position + at - start, at)) break;
-      const size = frameBytes(frame.batchLength);
-      if (at + size > end) {
-        // Without this, the rest of the buffer would be read again, in vain.
-        this.#isDone = size > this.#bytes.length - this.#length;
-        break;
-      }
-      if (frame.baseOffset + frame.span > this.#limit) {
-        this.#isDone = true;
-        break;
-      }
-      const batchAt = at + FRAME_HEADER_BYTES;
-      if (!this.#check(batchAt, frame)) {
-        this.#fail(block, position + at - start, 'the checksum of the batch is wrong');
-        break;
-      }
-      this.#bytes.copyWithin(this.#length, batchAt, batchAt + frame.batchLength);
-      this.#length += frame.batchLength;
-      this.#nextOffset = frame.baseOffset + frame.span;
-      this.#isDone = this.#nextOffset >= this.#limit;
-      at += size;
+    if (problem === null) {
+      const capacity = blockBytes(block.blockClass);
+      cursor.position += unpacker.take({ epoch: block, capacity, position, length }, start);
+      problem = unpacker.problem;
     }
-    return at - start;
+    if (problem !== null) {
+      const place = { segmentId: log.record.segmentId, block, position: cursor.position };
+      damage = damageError({ ...place, offset: unpacker.nextOffset, problem });
+    } else if (cursor.position === position) break;
   }
-
-  #check(at: number, { batchLength, crc }: Frame): boolean {
-    if (this.#expectedCrc === null) return computeBatchCrc(this.#bytes, at, batchLength) === crc;
-    // A batch's checksum leaves out its first fields. The frame's has covered them.
-    const { ATTRIBUTES } = BATCH_FIELD;
-    const before = portableCrc32c(this.#bytes, this.#expectedCrc, at, at + ATTRIBUTES);
-    this.#expectedCrc = combineCrc32c(before, crc, batchLength - ATTRIBUTES);
-    return true;
-  }
-
-  #decode(block: BlockRef, position: number, at: number): boolean {
-    const capacity = blockBytes(block.blockClass);
-    const spot = { bytes: this.#bytes, view: this.#view, at, epoch: block, position, capacity };
-    if (!decodeFrame(spot, this.#frame)) {
-      this.#fail(block, position, 'there is no valid frame');
-      return false;
-    }
-    if (this.#frame.baseOffset === this.#nextOffset) return true;
-    this.#fail(block, position, `the frame is of offset ${this.#frame.baseOffset}`);
-    return false;
-  }
-
-  #fail(block: BlockRef, position: number, problem: string): void {
-    const { segmentId } = this.#log.record;
-    const offset = this.#nextOffset;
-    this.#damage = damageError({ segmentId, offset, block, position, problem });
-    this.#isDone = true;
-  }
+  if (!unpacker.isIntact()) return null;
+  const { length, nextOffset } = unpacker;
+  return { bytes: bytes.subarray(0, length), nextOffset, cursor, damage };
 }
 
 /**
@@ -185,8 +92,8 @@ export function readBatches(
   }
   const capacity = Math.max(firstBytes, Math.min(options.maxBytes, available));
   const bytes = (options.buffers ?? NEW_BUFFERS).take(capacity).subarray(0, capacity);
-  const reading = (): BatchReading => new BatchReading(context, log, options, bytes);
-  const whole =
-    capacity < JOINT_CHECK_BYTES_MIN ? null : reading().runJointly({ blockIndex, position });
-  return whole ?? reading().run({ blockIndex, position });
+  const source = { arenas: context.arenas, log };
+  const whole = capacity < JOINT_CHECK_BYTES_MIN ? null : readInto(bytes, source, options, true);
+  const read = whole ?? readInto(bytes, source, options, false);
+  return assertDefined(read, 'Batches that were verified one by one are intact');
 }

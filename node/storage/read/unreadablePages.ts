@@ -20,12 +20,13 @@ export class UnreadablePages {
       this.#errors.delete(page);
   }
 
-  /** @throws {WalrusError} the error of the first unreadable page in the range */
-  check(address: number, end: number): void {
-    if (this.#errors.size === 0) return;
+  /** The error of the first unreadable page in a range. */
+  find(address: number, end: number): WalrusError | null {
+    if (this.#errors.size === 0) return null;
     for (let page = Math.floor(address / PAGE_BYTES); page * PAGE_BYTES < end; page += 1) {
       const error = this.#errors.get(page);
-      if (error !== undefined) throw error;
+      if (error !== undefined) return error;
     }
+    return null;
   }
 }

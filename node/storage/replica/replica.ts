@@ -3,9 +3,9 @@
  * (docs/design.md).
  */
 import { assert } from '../../../base/assert.ts';
-import { NEW_BUFFERS, type BufferSource } from '../../../base/binary/bufferPool.ts';
+import { NEW_BUFFERS } from '../../../base/binary/bufferPool.ts';
 import { WalrusError } from '../../../base/errors.ts';
-import { KIB, MIB, offset, segmentId, type Offset, type SegmentId } from '../../../base/units.ts';
+import { offset, segmentId, type Offset, type SegmentId } from '../../../base/units.ts';
 import { baseOffsetOf, crcOf, spanOf } from '../../../protocol/recordBatch.ts';
 import { checkContent, checkCredentials, checkSize } from './appendChecks.ts';
 import { firstBadHeader } from '../blocks/blockCheck.ts';
@@ -15,36 +15,29 @@ import { Loading } from '../read/deviceReads.ts';
 import { formatDigest } from '../blocks/digest.ts';
 import { frameBytes, type Frame } from '../blocks/frame.ts';
 import { BLOCK_SPAN, blockBytes, placeOf } from '../geometry.ts';
-import type { LogCursor, ReplicaLog } from './replicaLog.ts';
-import { readBatches } from '../read/replicaReader.ts';
-import type { IndexEntry } from './segmentIndex.ts';
+import type { ReplicaLog } from './replicaLog.ts';
+import type { LogCursor } from '../read/preparedReads.ts';
+import { Replay, WALK_BYTES, type Boundary, type ReplayRequest } from '../read/replay.ts';
 import type { StorageContext } from '../storageContext.ts';
 import type { AppendCredentials, ReadResult, ReplayPoint, Replica, ReplicaTail } from '../types.ts';
 import { ColdLog } from './coldLog.ts';
 import type { ReplicaRecord } from '../catalog/replicaRecord.ts';
 
 const NOTHING = new Uint8Array(0);
-/** What a walk from an index entry to a batch usually reads. */
-const WALK_BYTES = 128 * KIB;
-/** The largest read from a cold disk, so that other readers get their turn. */
-const COLD_READ_BYTES_MAX = 4 * MIB;
-
-/** Where a frame begins. */
-type Boundary = Pick<IndexEntry, 'offset' | 'place'>;
 
 export class StoredReplica implements Replica {
   readonly segmentId: SegmentId;
   damage: WalrusError | null = null;
   /** Whether its summary says that no frame follows. */
   isSealed = false;
+  /** Where the last read ended, and a replay continues. */
+  lastEnd: Boundary | null = null;
   readonly #context: StorageContext;
   #log: ReplicaLog | ColdLog;
   #isUsed = false;
   #isDeleted = false;
   /** The batch that was looked up last. */
   #lastFound: Boundary | null = null;
-  /** Where the last read ended, and a replay continues. */
-  #lastEnd: Boundary | null = null;
 
   constructor(context: StorageContext, log: ReplicaLog) {
     this.#context = context;
@@ -89,7 +82,7 @@ export class StoredReplica implements Replica {
     if (log instanceof ColdLog || !log.isAtRest || this.damage) return;
     this.#log = new ColdLog(this.#context, log);
     this.#lastFound = null;
-    this.#lastEnd = null;
+    this.lastEnd = null;
     this.#context.warmIds.delete(this.segmentId);
   }
 
@@ -307,7 +300,7 @@ export class StoredReplica implements Replica {
   read(from: Offset, limit: Offset, maxBytes: number, buffers = NEW_BUFFERS): ReadResult {
     if (!this.#hasRecordsIn(from, limit)) return { bytes: NOTHING, nextOffset: from };
     const recent = this.damage ? null : this.log.readTail({ from, limit, maxBytes, buffers });
-    return recent ?? this.#readBatches(from, limit, maxBytes, buffers);
+    return recent ?? this.#readBatches({ from, limit, maxBytes, buffers });
   }
 
   /** @throws {WalrusError} SEGMENT_NOT_FOUND, OFFSET_OUT_OF_RANGE, CORRUPT_SEGMENT */
@@ -325,38 +318,16 @@ export class StoredReplica implements Replica {
     return from < Math.min(limit, log.tail);
   }
 
-  #readBatches(
-    from: Offset,
-    limit: Offset,
-    wantedBytes: number,
-    buffers?: BufferSource,
-  ): ReadResult {
-    const { log } = this;
-    const { deviceReads } = this.#context;
-    const coldBytes = Math.min(wantedBytes, COLD_READ_BYTES_MAX);
-    const { cursor, frame } = this.#find(from, coldBytes);
-    const { isGuarded } = deviceReads;
-    const maxBytes = isGuarded ? coldBytes : wantedBytes;
-    // Frame headers are read too, but not returned.
-    const storedBytes = Math.ceil(
-      Math.max(1, maxBytes / frame.batchLength) * frameBytes(frame.batchLength),
-    );
-    // Also for what is read ahead, which may not be interrupted.
-    log.findEnds(cursor, isGuarded && maxBytes > 1 ? WALK_BYTES + 2 * storedBytes : storedBytes);
-    if (isGuarded) deviceReads.require(log.rangesFrom(cursor, storedBytes));
-    const options = { cursor, baseOffset: frame.baseOffset, limit, maxBytes, buffers };
-    const result = readBatches(this.#context, log, frame, options);
-    if (result.damage) this.#noteDamage(result.damage);
-    const { bytes, nextOffset } = result;
-    if (bytes.length > 0) {
-      const { blockIndex, position } = result.cursor;
-      this.#lastEnd = { offset: nextOffset, place: placeOf(blockIndex, position) };
-      if (isGuarded && maxBytes > 1)
-        deviceReads.readAhead(log.rangesFrom(result.cursor, WALK_BYTES + storedBytes));
-      return { bytes, nextOffset: offset(nextOffset) };
-    }
-    if (result.damage) throw result.damage;
-    return { bytes: NOTHING, nextOffset: from };
+  #readBatches(request: ReplayRequest): ReadResult {
+    const replay = new Replay(this.#context, this, request);
+    const prepared = replay.takePrepared();
+    if (prepared) return prepared;
+    const { from } = request;
+    const { bytes, nextOffset, damage } = replay.readFrom(this.#find(from, replay.coldBytes));
+    if (damage) this.#noteDamage(damage);
+    if (bytes.length > 0) return { bytes, nextOffset: offset(nextOffset) };
+    if (damage) throw damage;
+    return { bytes: NOTHING, nextOffset: offset(from) };
   }
 
   findByTime(timestampMs: number): Offset | null {
@@ -376,7 +347,7 @@ export class StoredReplica implements Replica {
 
   scrub(from: Offset, maxBytes: number): ReadResult {
     const result = this.#hasRecordsIn(from, this.tail)
-      ? this.#readBatches(from, this.tail, maxBytes)
+      ? this.#readBatches({ from, limit: this.tail, maxBytes })
       : { bytes: NOTHING, nextOffset: from };
     const { log } = this;
     const blockAt = (at: number): number =>
@@ -398,7 +369,7 @@ export class StoredReplica implements Replica {
     const old = this.log;
     log.onDurable = old.onDurable;
     this.#lastFound = null;
-    this.#lastEnd = null;
+    this.lastEnd = null;
     this.#log = log;
     this.damage = null;
     this.isSealed = false;
@@ -432,7 +403,7 @@ export class StoredReplica implements Replica {
    * message, look up one small batch after the other: the index is too sparse for them.
    */
   #find(at: number, wantedBytes = 0): { frame: Frame; cursor: LogCursor } {
-    const entry = this.#lastEnd?.offset === at ? this.#lastEnd : this.log.floorByOffset(at);
+    const entry = this.lastEnd?.offset === at ? this.lastEnd : this.log.floorByOffset(at);
     if (!entry) throw this.#lost(at);
     const last = this.#lastFound;
     const start = last && last.offset <= at && last.offset > entry.offset ? last : entry;

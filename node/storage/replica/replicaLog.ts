@@ -44,15 +44,10 @@ import type { StorageContext } from '../storageContext.ts';
 import { Staging } from '../write/staging.ts';
 import { KEPT_RUNS_MAX, readRuns, type TailRead } from '../read/tailCache.ts';
 import type { ReadResult } from '../types.ts';
+import type { LogCursor } from '../read/preparedReads.ts';
 import type { WriteRun } from '../write/writeRun.ts';
 
 const NO_RUNS: readonly WriteRun[] = [];
-
-/** A position while reading frames. */
-export interface LogCursor {
-  blockIndex: number;
-  position: number;
-}
 
 export class ReplicaLog implements CommitMember {
   isEnlisted = false;

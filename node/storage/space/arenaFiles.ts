@@ -70,16 +70,16 @@ export class ArenaFiles {
 
   /**
    * Reads in the thread pool. The disk's thread opens the file if needed.
+   * @returns how many bytes the file had
    * @throws {WalrusError} As `get`
    */
-  async readAside(path: string, into: Uint8Array, position: number): Promise<void> {
+  async readAside(path: string, into: Uint8Array, position: number): Promise<number> {
     const open = this.#files.get(path);
-    if (open) await open.readAsync(into, position);
-    else {
-      const file = await this.#openAside(path);
-      if (this.#isClosed) file.close();
-      else await this.add(path, file).readAsync(into, position);
-    }
+    if (open) return await open.readAsync(into, position);
+    const file = await this.#openAside(path);
+    if (!this.#isClosed) return await this.add(path, file).readAsync(into, position);
+    file.close();
+    return 0;
   }
 
   #openAside(path: string): Promise<DiskFile> {

@@ -416,7 +416,8 @@ export class ArenaSet {
     }
     if (storedEnd > address) {
       this.beforeRead(address, storedEnd);
-      this.unreadable.check(address, storedEnd);
+      const error = this.unreadable.find(address, storedEnd);
+      if (error) throw error;
       const stored = into.subarray(0, storedEnd - address);
       this.readStored(stored, address);
       this.held.patch(stored, address);
@@ -438,11 +439,12 @@ export class ArenaSet {
     into.fill(0, exists ? this.#files.get(path).read(into, address % ARENA_BYTES) : 0);
   }
 
-  /** Reads in the thread pool, to fill the page cache. Does nothing if the arena is lost. */
+  /** As `readStored`, in the thread pool. A lost arena reads as zeros. */
   async readAside(into: Uint8Array, address: number): Promise<WalrusError | null> {
     try {
       const arena = this.#arenas.get(arenaOf(address));
-      if (arena?.exists) await this.#files.readAside(arena.path, into, address % ARENA_BYTES);
+      const position = address % ARENA_BYTES;
+      into.fill(0, arena?.exists ? await this.#files.readAside(arena.path, into, position) : 0);
     } catch (error) {
       if (!isWalrusError(error)) throw error;
       return error;

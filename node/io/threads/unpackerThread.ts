@@ -1,0 +1,63 @@
+/**
+ * Verifies and unpacks old records in a worker thread, which starts with the first read of a
+ * backlog. Buffers are moved there and back, not copied. It never touches a disk, so it cannot hang.
+ */
+import path from 'node:path';
+import { Worker } from 'node:worker_threads';
+import type { Logger } from '../../../base/system/log.ts';
+import { unpackSlices } from '../../storage/read/batchUnpacker.ts';
+import type { UnpackJob, Unpacked, Unpacker } from '../../storage/read/batchUnpacker.ts';
+import { withoutPreloads } from './threadOptions.ts';
+
+const YOUNG_HEAP_MIB = 2;
+
+export class UnpackerThread implements Unpacker {
+  readonly #logger: Logger;
+  readonly #file: URL;
+  /** In the order of the calls. */
+  readonly #waiters: ((unpacked: Unpacked | null) => void)[] = [];
+  #worker: Worker | null = null;
+  /** While the thread starts, and after it has ended, the caller's thread unpacks. */
+  #isRunning = false;
+  #isClosed = false;
+
+  /** @param file - The thread's code. The npm package runs compiled files. */
+  constructor(
+    logger: Logger,
+    file = new URL(`./unpackerWorker${path.extname(import.meta.url)}`, import.meta.url),
+  ) {
+    this.#logger = logger;
+    this.#file = file;
+  }
+
+  unpack(job: UnpackJob): Promise<Unpacked | null> {
+    if (!this.#isClosed) this.#worker ??= this.#start();
+    if (!this.#isRunning) return Promise.resolve(unpackSlices(job));
+    this.#worker?.postMessage(job, [job.buffer.buffer]);
+    return new Promise((resolve) => this.#waiters.push(resolve));
+  }
+
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    await this.#worker?.terminate();
+  }
+
+  #start(): Worker {
+    return new Worker(this.#file, {
+      ...withoutPreloads(),
+      resourceLimits: { maxYoungGenerationSizeMb: YOUNG_HEAP_MIB },
+    })
+      .on('message', (reply: Unpacked | 'started') => {
+        if (reply === 'started') this.#isRunning = true;
+        else this.#waiters.shift()?.(reply);
+      })
+      .on('error', ({ message: reason }: Error) => {
+        const message = 'the thread that verifies old records has failed: the event loop does that';
+        this.#logger.log('error', message, { reason });
+      })
+      .on('exit', () => {
+        this.#isRunning = false;
+        for (const waiter of this.#waiters.splice(0)) waiter(null);
+      });
+  }
+}
