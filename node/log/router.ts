@@ -4,6 +4,8 @@
  * through another node.
  */
 import { WalrusError, isWalrusError } from '../../base/errors.ts';
+import { within } from '../../base/scheduling/within.ts';
+import type { Clock } from '../../base/system/clock.ts';
 import type { NodeId } from '../../base/units.ts';
 import { unknownTopicMessage } from '../../protocol/text.ts';
 import { isLeader, unsealedSegment, registeredAddress } from '../state/queries.ts';
@@ -37,11 +39,13 @@ export function topicNotFound(topic: string): WalrusError {
 
 export class Router {
   readonly #parts: NodeParts;
+  readonly #clock: Clock;
   /** The barrier in flight, and the next one, shared by all requests that arrive meanwhile. */
   #running: Promise<void> | null = null;
   #next: Promise<void> | null = null;
 
-  constructor(parts: NodeParts) {
+  constructor(parts: NodeParts, clock: Clock) {
+    this.#clock = clock;
     this.#parts = parts;
   }
 
@@ -109,11 +113,15 @@ export class Router {
     if (!this.#parts.storage.isRegistered) await this.barrier();
   }
 
-  /** Waits for the latest metadata. Without a quorum, the caller continues with what it has. */
-  async catchUp(timeoutMs: number): Promise<void> {
-    await this.#parts.metadata.barrier(timeoutMs).catch((error: unknown) => {
+  /**
+   * Waits for the latest metadata. Without a quorum, the caller continues with what it has.
+   * @param timeoutMs - By default, it waits until the barrier fails.
+   */
+  async catchUp(timeoutMs = Infinity): Promise<void> {
+    const barrier = this.#parts.metadata.barrier().catch((error: unknown) => {
       if (!isWalrusError(error)) throw error;
     });
+    await within(this.#clock, timeoutMs, barrier);
   }
 
   #runBarrier(): Promise<void> {

@@ -90,7 +90,7 @@ export class Backend {
   /** @param answer - Reports the outcome of a batch of merged values to their writers. */
   constructor(context: ServerContext, authorizer: Authorizer, answer: PutServices['answer']) {
     const { parts, clock } = context;
-    const router = new Router(parts);
+    const router = new Router(parts, context.clock);
     const reading = {
       context,
       router,

@@ -14,8 +14,6 @@ import type { Backend } from './backend.ts';
 import { hasStopped } from './replicaSets.ts';
 import { TopicIds } from './topicIds.ts';
 
-const CATCH_UP_MS = 1000;
-
 /** The part of the metadata that needs no ACL. */
 export type PublicMetadata = Pick<Metadata, 'nodes' | 'featureLevel' | 'topicDefaults' | 'config'>;
 
@@ -121,6 +119,6 @@ export class NodeInfo {
 
   /** As `barrier`, but settles for local state when there is no quorum. */
   async catchUp(): Promise<void> {
-    await this.#backend.router.catchUp(CATCH_UP_MS);
+    await this.#backend.router.catchUp();
   }
 }

@@ -24,6 +24,17 @@ test('a node that has just lost its quorum says so promptly', async () => {
   }
 });
 
+test('listing topics does not wait for a heartbeat of the metadata leader', async () => {
+  const http = await new HttpCluster('off', {
+    nodeCount: 3,
+    config: { metadataVoters: 3 },
+  }).start();
+  await http.run(3000);
+  const startMs = http.nowMs;
+  for (let i = 0; i < 30; i += 1) await http.ok('GET /topics', {}, { node: i % 3 });
+  expect((http.nowMs - startMs) / 30).toBeLessThan(25); // in simulated time
+});
+
 test('every segment that lacks a live replica counts once as under-replicated', async () => {
   const http = await new HttpCluster('off', {
     nodeCount: 3,
