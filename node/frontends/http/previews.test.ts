@@ -1,8 +1,9 @@
 /** An action that follows a preview or a list does exactly what that has shown. */
-import { expect, test } from '@jest/globals';
+import { expect, jest, test } from '@jest/globals';
 import type { Reset } from '../../../protocol/http/groups.ts';
 import type { HttpDeadLetters, HttpFailed, HttpReceived } from '../../../protocol/http/queues.ts';
 import { HttpCluster } from '../../testing/httpCluster.ts';
+import { TopicReader } from './records/topicReader.ts';
 
 const RESET = 'POST /groups/g/reset';
 
@@ -110,4 +111,54 @@ test('a dead letter whose record is gone stays listed', async () => {
     body: { message: expect.stringContaining('--if-gone') },
   });
   expect((await http.ok<HttpDeadLetters>('GET /queues/q/dead-letters')).letters).toHaveLength(2);
+});
+
+/** The offsets of the jobs that fail: neighbors, and one that is too far for a shared read. */
+const FAILING = [3, 4, 9, 640];
+
+async function withScatteredLetters(): Promise<[HttpCluster, string]> {
+  const http = await withJobs(700);
+  await http.ok('POST /topics', { name: 'dead' });
+  const configs = {
+    'errors.deadletterqueue.topic.name': 'dead',
+    'errors.deadletterqueue.copy.record.enable': 'true',
+    'share.auto.offset.reset': 'earliest',
+  };
+  await http.ok('PATCH /queues/q', { configs });
+  const failing: HttpReceived['records'][number][] = [];
+  for (let jobs = await receive(http); jobs.length > 0; jobs = await receive(http)) {
+    failing.push(...jobs.filter(({ offset }) => FAILING.includes(offset)));
+    const receipts = jobs.filter((job) => !failing.includes(job)).map(({ receipt }) => receipt);
+    await http.ok('POST /queues/q/acknowledge', { receipts });
+  }
+  for (const job of failing.toReversed()) await reject(http, [job]);
+  return [http, (await http.ok<HttpDeadLetters>('GET /queues/q/dead-letters')).cursor];
+}
+
+test('a redrive reads the records of neighboring letters together', async () => {
+  const [http, cursor] = await withScatteredLetters();
+  const open = jest.spyOn(TopicReader, 'open');
+  expect(await http.ok('POST /queues/q/dead-letters', { cursor })).toEqual({ redriven: 4 });
+  const reads = open.mock.calls.map(([, request]) => request);
+  open.mockRestore();
+  expect(reads.filter(({ topic }) => topic === 'orders')).toMatchObject([
+    { from: '3', limit: 7 },
+    { from: '640', limit: 1 },
+  ]);
+  expect((await receive(http)).map(({ offset }) => offset)).toEqual(FAILING);
+});
+
+test.each([9, 640])('a redrive notices another record at offset %d', async (changed) => {
+  const [http, cursor] = await withScatteredLetters();
+  await http.ok('DELETE /topics/orders');
+  await http.ok('POST /topics', { name: 'orders' });
+  const jobs = Array.from({ length: 700 }, (_, at) => ({
+    value: at === changed ? 'another' : `job ${at}`,
+    partition: 0,
+  }));
+  await http.ok('POST /topics/orders/records', jobs);
+  await receive(http); // the queue consumes the new topic
+  expect(await http.send('POST /queues/q/dead-letters', { cursor })).toMatchObject({
+    body: { message: expect.stringContaining(`offset ${changed} of orders/0`) },
+  });
 });

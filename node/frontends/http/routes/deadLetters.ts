@@ -22,8 +22,10 @@ import { formatCursor, parseCursor } from '../records/cursor.ts';
 import { TopicReader } from '../records/topicReader.ts';
 import { route } from '../route.ts';
 
-/** A redrive reads each letter's record separately. */
+/** A redrive may have to read each letter's record separately. */
 const LETTER_COUNT_MAX = 200;
+/** Letters whose records are within so many offsets share a read. */
+const SHARED_READ_COUNT_MAX = 500;
 /** A listed page may be read in several, because a page also ends after some time. */
 const PAGE_COUNT_MAX = 10;
 
@@ -126,15 +128,17 @@ async function redrive(call: Call, group: string, unhandled: Unhandled): Promise
   const consumed = new Set(
     (await services.queueAdmin.partitions(principal, group)).map((each) => each.topic),
   );
-  for (const letter of letters) {
-    if (consumed.has(letter.topic) && (await hasOriginal(call, letter))) continue;
+  const sorted = letters.toSorted((a, b) => a.offset - b.offset);
+  const partitions = [...Map.groupBy(sorted, (each) => `${each.topic}/${each.partition}`).values()];
+  let gone = letters.find((letter) => !consumed.has(letter.topic));
+  for (const some of partitions) gone ??= await findGone(call, some);
+  if (gone !== undefined) {
     throw new WalrusError(
       'OFFSET_OUT_OF_RANGE',
-      `Cannot redrive offset ${letter.offset} of ${letter.topic}/${letter.partition}: only its dead letter is left. Use walrus queue redrive --if-gone`,
+      `Cannot redrive offset ${gone.offset} of ${gone.topic}/${gone.partition}: only its dead letter is left. Use walrus queue redrive --if-gone`,
     );
   }
-  for (const some of Map.groupBy(letters, (each) => `${each.topic}/${each.partition}`).values())
-    await requeue(call, group, some);
+  for (const some of partitions) await requeue(call, group, some);
   await services.members.commit(principal, {
     group: redriveGroupOf(group),
     offsets: parseCursor(page.cursor).offsets.map((offset, partition) => ({
@@ -145,26 +149,43 @@ async function redrive(call: Call, group: string, unhandled: Unhandled): Promise
   });
 }
 
-/** A topic that was created again has other records at the same offsets. */
-async function hasOriginal(call: Call, letter: Letter): Promise<boolean> {
-  const { topic, partition, offset, record: copy } = letter;
+/**
+ * Finds a letter whose record no longer exists.
+ * @param letters - Of one partition, in the order of their offsets.
+ */
+async function findGone(call: Call, letters: readonly Letter[]): Promise<Letter | undefined> {
+  let originals = new Map<number, HttpRecord>();
+  for (const letter of letters) {
+    if (!originals.has(letter.offset)) {
+      const last = letters.findLast(({ offset }) => offset < letter.offset + SHARED_READ_COUNT_MAX);
+      const records = await readFrom(call, letter, (last ?? letter).offset - letter.offset + 1);
+      originals = new Map(records.map((record) => [record.offset, record]));
+    }
+    if (!isOriginal(originals.get(letter.offset), letter)) return letter;
+  }
+  return undefined;
+}
+
+/** Reads one page, which may have fewer records than the limit. */
+async function readFrom(
+  call: Call,
+  { topic, partition, offset }: LetterPlace,
+  limit: number,
+): Promise<readonly HttpRecord[]> {
   try {
-    const reader = await TopicReader.open(call, {
-      topic,
-      partition,
-      from: String(offset),
-      limit: 1,
-    });
-    const [found] = (await reader.next(0)).records;
-    if (found?.offset !== offset) return false;
-    return (
-      !hasCopy(copy) ||
-      JSON.stringify([found.key, found.value]) === JSON.stringify([copy.key, copy.value])
-    );
+    const reader = await TopicReader.open(call, { topic, partition, from: String(offset), limit });
+    return (await reader.next(0)).records;
   } catch (error) {
-    if (isWalrusError(error, 'OFFSET_OUT_OF_RANGE', 'PARTITION_NOT_FOUND')) return false;
+    if (isWalrusError(error, 'OFFSET_OUT_OF_RANGE', 'PARTITION_NOT_FOUND')) return [];
     throw error;
   }
+}
+
+/** A topic that was created again has other records at the same offsets. */
+function isOriginal(found: HttpRecord | undefined, { record: copy }: Letter): boolean {
+  if (found === undefined) return false;
+  const contentOf = ({ key, value }: HttpRecord): string => JSON.stringify([key, value]);
+  return !hasCopy(copy) || contentOf(found) === contentOf(copy);
 }
 
 /** @param letters - Of one partition. */
