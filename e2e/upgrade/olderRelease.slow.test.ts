@@ -131,7 +131,7 @@ for (const version of TESTED) {
 
 if (TESTED.includes(LAST_OLDER)) {
   (isKnown(RELEASES[LAST_OLDER]) ? test : test.skip)(
-    'a node waits until the upgrade to the previous release is finalized, and says so',
+    'a node waits until the upgrade to the previous release is finalized, even if it wins an election',
     async () => {
       const nodes = await start(LAST_OLDER);
       const previous = checkOut(RELEASES[OLDEST_PEER_VERSION], path.join(directory, 'previous'));
@@ -149,6 +149,19 @@ if (TESTED.includes(LAST_OLDER)) {
       await restart(follower, NODE_COMMAND);
       await waitForReason(follower, /has feature level 8.*walrus cluster upgrade --finalize/);
       await write(leader!, 'beside a waiting node');
+
+      // Only the waiting node can win the next election, because the other one lacks an entry.
+      const other = nodes.find((node) => node !== leader && node !== follower)!;
+      await other.kill();
+      await runOlder(leader!, 'topic', 'create', 'missed', '--replication-factor', '1');
+      await leader!.kill();
+      cluster.startNode(other, { command: previous });
+      await waitFor('the other one serves', WHOLE_MS_MAX, () => other.isReady());
+      const upgrade = await fetch(`http://${other.httpAddress}/admin/v1/upgrade`);
+      expect(await upgrade.json()).toMatchObject({ featureLevel: 8 });
+      expect(follower.readLog()).toContain('handing the metadata leadership');
+      cluster.startNode(leader!, { command: previous });
+
       await waitFor('it is final', WHOLE_MS_MAX, async () => (await finishUpgrade(cluster)) === 9);
       await cluster.waitUntilReady();
       await expectEverything(follower);

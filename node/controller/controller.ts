@@ -26,7 +26,8 @@ import { DiskRanks } from './liveness/diskRanks.ts';
 import { FactsPoll } from './liveness/factsPoll.ts';
 import { CapacityPoll } from './capacityPoll.ts';
 import { Census } from './census/census.ts';
-import { FeatureLevels, raiseToFloor } from './featureLevels.ts';
+import { FeatureLevels } from './featureLevels.ts';
+import { FloorRaiser } from './floorRaiser.ts';
 import type { Evacuator } from './placement/evacuator.ts';
 import { FactorChanges } from './placement/factorChanges.ts';
 import { Mover } from './placement/mover.ts';
@@ -87,6 +88,7 @@ export class Controller {
   readonly #planner: Planner;
   readonly roller: Roller;
   readonly #availability = new AvailabilityRecorder();
+  readonly #floor: FloorRaiser;
   readonly #stuckLeader: StuckLeader;
   readonly #sizes: SegmentSizes;
   readonly #capacity: CapacityPoll;
@@ -113,6 +115,7 @@ export class Controller {
       factsOf: (id) => this.facts.of(id),
       holdMs: options.timing.upgradeHoldMs,
     });
+    this.#floor = new FloorRaiser(options);
     this.#planner = new Planner(metadata, this, options.random);
     this.roller = new Roller(options);
     this.#balancer = this.#newBalancer();
@@ -277,8 +280,7 @@ export class Controller {
   #pass(): void {
     const metadata = this.#options.metadata.state;
     if (isBelowFloor(metadata)) {
-      // Without an id, the cluster has not begun, or this node has yet to replay its log.
-      if (metadata.clusterId !== '') void this.#proposeQuietly(raiseToFloor(metadata));
+      void this.#floor.pass();
       return;
     }
     for (const node of metadata.nodes.values()) {

@@ -17,8 +17,8 @@ import type { Metadata } from '../state/types.ts';
 type FactsOf = (id: NodeId) => NodeFacts | undefined;
 
 /**
- * The raise to the floor. It asks nobody, so that a dead node cannot hold it up: a node that does
- * not know that level is refused as a peer.
+ * The raise to the floor. It takes the boots from the metadata, so that a dead node cannot hold it
+ * up: a node that does not know that level is refused as a peer.
  */
 export function raiseToFloor({ disks }: Metadata): CommandOf<'RaiseFeatureLevel'> {
   const registered = [...disks.values()].filter(({ state }) => state === 'REGISTERED');
