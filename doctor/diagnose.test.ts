@@ -146,6 +146,26 @@ const CASES: readonly (readonly [string, Partial<Facts>, readonly string[]])[] =
     ['critical: No node responds at 10.0.0.1:9091 | walrus doctor --addr HOST:PORT'],
   ],
   [
+    'a node rejects the password',
+    { ...NOTHING_KNOWN, clientErrorCode: 'AUTHENTICATION_FAILED' },
+    ['critical: This command cannot authenticate | walrus doctor --user NAME'],
+  ],
+  [
+    'a node rejects the user, and its HTTP port responds',
+    { ...NOTHING_KNOWN, httpProblem: null, clientErrorCode: 'NOT_AUTHORIZED' },
+    ['critical: This user may not describe the cluster | walrus doctor --user NAME'],
+  ],
+  [
+    'the nodes are too old for the client, and the admin API describes them',
+    { clientProblem: 'Too old', clientErrorCode: 'UNSUPPORTED_VERSION' },
+    ['notice: This command does not work with the release of the nodes | walrus doctor'],
+  ],
+  [
+    'the connection fails',
+    { ...NOTHING_KNOWN, clientErrorCode: 'CONNECTION_FAILED' },
+    ['critical: No node responds at 10.0.0.1:9091 | walrus doctor --addr HOST:PORT'],
+  ],
+  [
     'a node waits for its cluster',
     {
       ...NOTHING_KNOWN,

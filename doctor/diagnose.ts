@@ -4,6 +4,7 @@ import type { Facts } from './facts.ts';
 import type { Check, Finding } from './finding.ts';
 import {
   clientPortsSilent,
+  clientRejected,
   leaderSilent,
   noAnswer,
   noLeader,
@@ -69,6 +70,7 @@ import { storageQuotasFull } from './findings/storageQuotas.ts';
 
 /** Of equally severe findings, the first one is told first: fix it, and others may go with it. */
 const CHECKS: readonly Check[] = [
+  clientRejected,
   noAnswer,
   clientPortsSilent,
   seedsWaiting,

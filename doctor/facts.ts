@@ -2,6 +2,7 @@
  * What `walrus doctor` knows about a cluster. null means everywhere that nobody has told it,
  * because a port does not answer or a version does not know it.
  */
+import type { ErrorCode } from '../base/errors.ts';
 import type {
   ClusterStatus,
   MemberStatus,
@@ -93,8 +94,10 @@ export interface TimestampFacts {
 export interface Facts {
   /** Client addresses that were tried first. */
   readonly addresses: readonly string[];
-  /** Why no client port answers; null if one does. */
+  /** Why no client port can be used; null if one can. */
   readonly clientProblem: string | null;
+  /** The code of that error. */
+  readonly clientErrorCode?: ErrorCode | undefined;
   /** Why no http port answers; null if one does. */
   readonly httpProblem: string | null;
   /** Why the admin API does not describe the cluster, for example for lack of its token. */

@@ -80,7 +80,7 @@ export interface FactSources {
   /** What became of the first attempts to reach the cluster. */
   readonly contact: Pick<
     Facts,
-    'addresses' | 'clientProblem' | 'httpProblem' | 'statusProblem' | 'waiting'
+    'addresses' | 'clientProblem' | 'clientErrorCode' | 'httpProblem' | 'statusProblem' | 'waiting'
   >;
   readonly status: ClusterStatus | null;
   /** What a client port tells, for when there is no status. */

@@ -1,5 +1,6 @@
 /** Reads the facts for `walrus doctor` from whichever client port and HTTP ports answer. */
 import { isWalrusError, messageOf } from '../../base/errors.ts';
+import type { ErrorCode } from '../../base/errors.ts';
 import { parseAddress } from '../../base/net/address.ts';
 import { mapAtOnce } from '../../base/scheduling/atOnce.ts';
 import type { Clock } from '../../base/system/clock.ts';
@@ -42,6 +43,7 @@ export async function portSources(places: Places, clock: Clock): Promise<FactSou
     contact: {
       addresses: places.addresses,
       clientProblem: described.problem,
+      clientErrorCode: described.code,
       httpProblem: heard.problem,
       statusProblem: heard.statusProblem,
       waiting: heard.waiting,
@@ -70,15 +72,15 @@ function recordsOf(admin: Admin): RecordSources {
 }
 
 type Attempt<T> =
-  | { readonly value: T; readonly problem: null }
-  | { readonly value: null; readonly problem: string };
+  | { readonly value: T; readonly problem: null; readonly code?: undefined }
+  | { readonly value: null; readonly problem: string; readonly code: ErrorCode };
 
 async function attempt<T>(ask: () => Promise<T>): Promise<Attempt<T>> {
   try {
     return { value: await ask(), problem: null };
   } catch (error) {
     if (!isWalrusError(error)) throw error;
-    return { value: null, problem: messageOf(error) };
+    return { value: null, problem: messageOf(error), code: error.code };
   }
 }
 

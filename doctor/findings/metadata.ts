@@ -1,11 +1,48 @@
 /** Whether nodes answer at all, and whether they can agree on the metadata. */
 import { LOST_QUORUM_ADVICE } from '../../base/cluster/lostQuorum.ts';
+import type { ErrorCode } from '../../base/errors.ts';
 import type { Facts, NodeFacts } from '../facts.ts';
 import { listed, startCommand } from '../finding.ts';
-import type { Check } from '../finding.ts';
+import type { Check, Finding } from '../finding.ts';
 
-export const noAnswer: Check = ({ addresses, clientProblem, httpProblem }) => {
-  if (clientProblem === null || httpProblem === null) return [];
+type Rejection = Pick<Finding, 'what' | 'command'>;
+
+/** The errors for which another address would not help. */
+const REJECTIONS: Partial<Record<ErrorCode, Rejection>> = {
+  AUTHENTICATION_FAILED: {
+    what: 'This command cannot authenticate',
+    command: 'walrus doctor --user NAME   # with its password in WALRUS_PASSWORD',
+  },
+  NOT_AUTHORIZED: {
+    what: 'This user may not describe the cluster',
+    command: 'walrus doctor --user NAME   # of a user with Describe on the cluster',
+  },
+  UNSUPPORTED_VERSION: {
+    what: 'This command does not work with the release of the nodes',
+    command: 'walrus doctor   # with the CLI of their release',
+  },
+  TLS_FAILED: {
+    what: 'This command cannot set up TLS with the nodes',
+    command: 'walrus doctor --tls-ca-file FILE   # and a client certificate, if they require one',
+  },
+};
+
+function findRejection({ clientErrorCode }: Facts): Rejection | undefined {
+  return clientErrorCode === undefined ? undefined : REJECTIONS[clientErrorCode];
+}
+
+/** It is only a notice if the admin API has described the cluster instead. */
+export const clientRejected: Check = (facts) => {
+  const { clientProblem, nodes } = facts;
+  const rejection = findRejection(facts);
+  if (clientProblem === null || rejection === undefined) return [];
+  const isChecked = nodes.some(({ isReachable }) => isReachable);
+  return [{ severity: isChecked ? 'notice' : 'critical', ...rejection, why: clientProblem }];
+};
+
+export const noAnswer: Check = (facts) => {
+  const { addresses, clientProblem, httpProblem } = facts;
+  if (clientProblem === null || httpProblem === null || findRejection(facts)) return [];
   return [
     {
       severity: 'critical',
@@ -19,6 +56,7 @@ export const noAnswer: Check = ({ addresses, clientProblem, httpProblem }) => {
 export const clientPortsSilent: Check = (facts) => {
   const { addresses, clientProblem, httpProblem, nodes, waiting } = facts;
   if (clientProblem === null || httpProblem !== null || waiting.length > 0) return [];
+  if (findRejection(facts)) return [];
   const other = nodes.find(({ isReachable }) => isReachable);
   if (other !== undefined) {
     return [
