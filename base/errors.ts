@@ -149,9 +149,15 @@ export function isWalrusError(
   return error instanceof WalrusError && (codes.length === 0 || codes.includes(error.code));
 }
 
-/** The message of anything that was thrown. */
+/** The message of anything that was thrown. It never throws, since it runs in error handlers. */
 export function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
+  try {
+    // Also for an error of another realm, and for a plain object that imitates one.
+    const { message } = Object(error) as { readonly message?: unknown };
+    return typeof message === 'string' ? message : String(error);
+  } catch {
+    return 'The error cannot be printed';
+  }
 }
 
 /**
