@@ -233,8 +233,8 @@ const KINDS = {
   ],
   'acl-anonymous': [
     'note',
-    'In Walrus, * includes clients that do not authenticate, so deny ACLs are added for anonymous',
-    'If such clients need access, use `walrus acl remove`',
+    'Where an ACL allows *, a deny ACL is added for anonymous, which * includes before feature level 10',
+    'If clients that do not authenticate need access, remove those ACLs, and allow anonymous',
   ],
   access: ['note', 'A mirror does not copy ACLs and quotas', 'Run `walrus mirror import-access`'],
   schemas: [
