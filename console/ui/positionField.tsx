@@ -6,6 +6,8 @@ import { Field } from './form.tsx';
 import type { Values } from './form.tsx';
 
 const HOUR_MS = 3_600_000;
+/** The API takes 15 digits. */
+const OFFSET_MAX = 10 ** 15 - 1;
 
 /** @param named - The positions that are offered besides an offset and a time. */
 export function PositionField({
@@ -37,6 +39,8 @@ export function PositionField({
           label="Offset"
           name="offset"
           type="number"
+          min={-OFFSET_MAX}
+          max={OFFSET_MAX}
           required
           defaultValue={isOffset ? initial : 0}
         />
@@ -59,5 +63,6 @@ export function PositionField({
 export function positionIn(values: Values): string {
   const kind = values('position');
   if (kind === 'time') return new Date(values('time')).toISOString();
-  return kind === 'offset' ? values('offset') : kind;
+  // A number field also accepts 1e3 and 7.0, but the API takes only digits.
+  return kind === 'offset' ? String(Number(values('offset'))) : kind;
 }

@@ -268,7 +268,7 @@ test('compressed records are searched, and browsed from a time and from an offse
   await site.fill({ Contains: '', From: 'A time', 'Local time': '2021-01-01T00:00' });
   await site.click('Load');
   await site.sees(/^2 records$/);
-  await site.fill({ From: 'An offset', Offset: '2' });
+  await site.fill({ From: 'An offset', Offset: '0.2e1' });
   await site.click('Load');
   await site.sees(/^1 record$/);
 });
