@@ -25,7 +25,10 @@ async function lead(others: readonly Voter[], loggedLevel = 8): Promise<unknown[
     logger: { log: () => undefined },
     metadata: {
       state: cluster.state,
-      barrier: () => Promise.resolve(cluster.state.raiseFeatureLevel(loggedLevel)),
+      barrier: () => {
+        cluster.state.raiseFeatureLevel(loggedLevel);
+        return Promise.resolve();
+      },
       asLeader: () => (command: Command) => Promise.resolve(cluster.ok(command)),
     },
     raft: {
