@@ -29,6 +29,6 @@ test('compares each interface with the best that uses the cluster, at the large 
   expect(text.split('\n').slice(2)).toEqual([
     '| `produce`: 1,000 × record | library | 3.00 | 2.00 | 1.0 |',
     '|  | HTTP | 1.00 | 5.00 | 2.5 |',
-    '|  | embedded | 1.00 | 1.00 | 0.5 |',
+    '|  | embedded | 1.00 | 1.00 | 0.50 |',
   ]);
 });

@@ -130,7 +130,8 @@ function parseOptions(args: readonly string[]): Options {
       rounds: { type: 'string', default: '1' },
     },
   });
-  const [scale, rounds] = [Number(values.scale), Number(values.rounds)];
+  const scale = Number(values.scale);
+  const rounds = Number(values.rounds);
   if (!(scale > 0 && rounds >= 1)) throw new Error('--scale and --rounds must be positive numbers');
   return { features: selectRows(FEATURES, values.only.split(',')), scale, rounds };
 }

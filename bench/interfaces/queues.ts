@@ -25,12 +25,12 @@ async function work(
     onError: () => undefined,
     ...options,
   });
-  const done = Promise.withResolvers<void>();
+  const done = Promise.withResolvers<null>();
   let doneCount = 0;
   const running = queue.run((job) => {
     handle(job);
     doneCount += 1;
-    if (doneCount === count) done.resolve();
+    if (doneCount === count) done.resolve(null);
   });
   await time(() => Promise.race([done.promise, running]));
   await queue.close();

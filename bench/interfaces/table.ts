@@ -25,7 +25,7 @@ export function showTable(results: readonly Result[]): string {
       way,
       shortNumber((1000 * smallMs) / count),
       shortNumber((1000 * largeMs) / (GROWTH * count)),
-      rivals.length === 0 ? '' : (largeMs / bestMs).toFixed(1),
+      rivals.length === 0 ? '' : (largeMs / bestMs).toFixed(largeMs < bestMs ? 2 : 1),
     ]);
   });
   return table(
