@@ -138,7 +138,7 @@ async function redrive(call: Call, group: string, unhandled: Unhandled): Promise
       `Cannot redrive offset ${gone.offset} of ${gone.topic}/${gone.partition}: only its dead letter is left. Use walrus queue redrive --if-gone`,
     );
   }
-  for (const some of partitions) await requeue(call, group, some);
+  await Promise.all(partitions.map((some) => requeue(call, group, some)));
   await services.members.commit(principal, {
     group: redriveGroupOf(group),
     offsets: parseCursor(page.cursor).offsets.map((offset, partition) => ({
