@@ -3,7 +3,8 @@
  * TypeScript can be overruled. Invalid arguments are refused with INVALID_CONFIG before they have
  * any effect. The message has the name of the option, the given value and what is allowed.
  */
-import { encodeUtf8, withArticle } from './binary/bytes.ts';
+import { withArticle } from './binary/bytes.ts';
+import { encodeSmallUtf8 } from './binary/smallBytes.ts';
 import { WalrusError } from './errors.ts';
 import { nearest } from './text/nearest.ts';
 
@@ -201,6 +202,7 @@ function suggestionFor({ accepts, item, suggest }: Kind, value: unknown): string
 
 /**
  * The bytes of a value, key or header: a string in UTF-8, anything else as it is, not copied.
+ * They are for copying into a batch or a frame, not for keeping (smallBytes.ts).
  * @param what - Begins the message: "The value of a record".
  * @throws {WalrusError} INVALID_CONFIG for anything else, and for a string with half a surrogate
  *   pair: it cannot be written as UTF-8, and a reader would get another string.
@@ -208,7 +210,7 @@ function suggestionFor({ accepts, item, suggest }: Kind, value: unknown): string
 export function toBytes(what: string, value: unknown): Uint8Array {
   if (value instanceof Uint8Array) return value;
   if (typeof value === 'string') {
-    if (value.isWellFormed()) return encodeUtf8(value);
+    if (value.isWellFormed()) return encodeSmallUtf8(value);
     const advice = 'cut text between characters, or fix it with toWellFormed()';
     throw invalid(`${what} has half a character (a lone surrogate): ${advice}`);
   }

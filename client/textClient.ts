@@ -63,7 +63,7 @@ export class TextClient {
       maxFrameBytes: REPLY_BYTES_MAX,
       what: 'reply',
       onFrame: (frame, isOwned) => {
-        this.#waiting.shift()?.resolve(replyOf(isOwned ? frame : frame.slice()));
+        this.#waiting.shift()?.resolve(replyOf(isOwned ? frame : Buffer.from(frame)));
       },
     });
     this.#stream = world.network.connect(address, {

@@ -7,7 +7,7 @@
  * to `#length`.
  */
 import { assert } from '../base/assert.ts';
-import { encodeUtf8 } from '../base/binary/bytes.ts';
+import { encodeSmallUtf8 } from '../base/binary/smallBytes.ts';
 import { WalrusError } from '../base/errors.ts';
 import { writeInt16, writeInt32, writeInt64 } from './bigEndian.ts';
 import {
@@ -352,7 +352,7 @@ function tooLarge(recordBytes: number, maxBytes: number): WalrusError {
 }
 
 function encodeHeader(header: RecordHeader): EncodedHeader {
-  return { key: encodeUtf8(header.key), value: header.value };
+  return { key: encodeSmallUtf8(header.key), value: header.value };
 }
 
 function nullableSize(bytes: Uint8Array | null): number {

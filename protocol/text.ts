@@ -16,6 +16,7 @@
  * spaces and hold anything. White space at the end of the other commands is ignored.
  */
 import { decodeUtf8Lossy, encodeUtf8 } from '../base/binary/bytes.ts';
+import { allocateSmall, encodeSmallUtf8 } from '../base/binary/smallBytes.ts';
 import { ERROR_CODES, WalrusError } from '../base/errors.ts';
 import type { ErrorCode } from '../base/errors.ts';
 import { FRAME_HEADER_BYTES } from './frame.ts';
@@ -147,7 +148,10 @@ function endOfWord(frame: Uint8Array, from: number): number {
 /** Bytes as characters, one each. Names with characters other than ASCII are refused later. */
 function latin1(frame: Uint8Array, from: number, to: number): string {
   // A name that is too long is refused, and its beginning is enough for the message.
-  return String.fromCharCode(...frame.subarray(from, Math.min(to, from + 512)));
+  const end = Math.min(to, frame.length, from + 512);
+  let text = '';
+  for (let at = from; at < end; at += 1) text += String.fromCharCode(frame[at] as number);
+  return text;
 }
 
 /** What follows a command word, without white space at its end. */
@@ -221,7 +225,8 @@ export function unknownTopicMessage(topic: string): string {
 /** A framed reply: its length field and content. */
 export function encodeTextReply(reply: TextReply): Uint8Array<ArrayBuffer> {
   const prefix = reply.type === 'VALUE' ? OK_SPACE : NO_BYTES;
-  return frameOf(prefix, replyContent(reply));
+  // A reply may wait long for its client, and is counted by its own size.
+  return frameOf(prefix, replyContent(reply), allocateOwn);
 }
 
 function replyContent(reply: TextReply): Uint8Array {
@@ -245,21 +250,33 @@ export function encodeTextCommand(
 ): Uint8Array<ArrayBuffer> {
   switch (command.type) {
     case 'METRICS':
-      return frameOf(NO_BYTES, encodeUtf8(command.type));
+      return frameOf(NO_BYTES, encodeSmallUtf8(command.type));
     case 'PUT':
-      return frameOf(encodeUtf8(`PUT ${command.topic} `), command.payload);
+      return frameOf(encodeSmallUtf8(`PUT ${command.topic} `), command.payload);
     case 'AUTH':
-      return frameOf(encodeUtf8(`AUTH ${command.user} `), encodeUtf8(command.password));
+      return frameOf(
+        encodeSmallUtf8(`AUTH ${command.user} `),
+        encodeUtf8(command.password),
+        allocateOwn,
+      );
     case 'REGISTER':
     case 'GET':
     case 'STATE':
-      return frameOf(NO_BYTES, encodeUtf8(`${command.type} ${command.topic}`));
+      return frameOf(NO_BYTES, encodeSmallUtf8(`${command.type} ${command.topic}`));
   }
 }
 
-function frameOf(prefix: Uint8Array, content: Uint8Array): Uint8Array<ArrayBuffer> {
+function allocateOwn(sizeBytes: number): Uint8Array<ArrayBuffer> {
+  return new Uint8Array(sizeBytes);
+}
+
+function frameOf(
+  prefix: Uint8Array,
+  content: Uint8Array,
+  allocate = allocateSmall,
+): Uint8Array<ArrayBuffer> {
   const length = prefix.length + content.length;
-  const frame = new Uint8Array(FRAME_HEADER_BYTES + length);
+  const frame = allocate(FRAME_HEADER_BYTES + length);
   frame[0] = length;
   frame[1] = length >>> 8;
   frame[2] = length >>> 16;

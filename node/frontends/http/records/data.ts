@@ -1,5 +1,6 @@
 /** Converts between the bytes of records and JSON. Buffer does it natively, megabytes at a time. */
-import { decodeUtf8Lossy, encodeUtf8 } from '../../../../base/binary/bytes.ts';
+import { decodeUtf8Lossy } from '../../../../base/binary/bytes.ts';
+import { encodeSmallUtf8 } from '../../../../base/binary/smallBytes.ts';
 import { exactJsonOf } from '../../../../base/text/exactJson.ts';
 import type { Data, HttpRecord, NewData } from '../../../../protocol/http/records.ts';
 import { invalid } from '../../../../protocol/http/schema.ts';
@@ -55,9 +56,9 @@ function dataOf(whole: Uint8Array | null, bytesMax: number): Data {
 /** @throws {WalrusError} MALFORMED */
 export function bytesOf(data: NewData): Uint8Array | null {
   if (data === null) return null;
-  if (typeof data === 'string') return encodeUtf8(data);
+  if (typeof data === 'string') return encodeSmallUtf8(data);
   if (Object.keys(data).length !== 1) throw invalid('a key or value needs either base64 or json');
-  if (data.base64 === undefined) return encodeUtf8(exactJsonOf(data));
+  if (data.base64 === undefined) return encodeSmallUtf8(exactJsonOf(data));
   const bytes = Buffer.from(data.base64, 'base64');
   if (bytes.toString('base64') !== data.base64)
     throw invalid('base64 has invalid characters or padding');
