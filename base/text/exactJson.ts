@@ -16,17 +16,50 @@ const SOURCE_JSON = JSON as unknown as SourceJson;
 
 /** The name `json`, or an escape that may be a letter of it. A reviver is slow. */
 const MAY_HAVE_JSON = /"json"|\\u00[67]/;
-/** By object or array, and key: the numbers that would be written differently. */
+const NUMBER = /[\d.eE+-]+/y;
+const QUOTE = 0x22;
+const MINUS = 0x2d;
+const ZERO = 0x30;
+const NINE = 0x39;
+const BACKSLASH = 0x5c;
+/**
+ * By object or array, and key: the numbers that would be written differently. Every object or
+ * array around such a number has an entry too.
+ */
 const spellings = new WeakMap<object, Map<string, string>>();
 
 /** As `JSON.parse`, but remembers how numbers were written. */
 export function parseExactly(text: string): unknown {
-  if (!MAY_HAVE_JSON.test(text)) return JSON.parse(text);
+  if (!MAY_HAVE_JSON.test(text) || !hasOwnSpelling(text)) return JSON.parse(text);
   return SOURCE_JSON.parse(text, function (key, value, { source }) {
-    if (typeof value === 'number' && String(value) !== source)
-      spellings.set(this, (spellings.get(this) ?? new Map<string, string>()).set(key, source));
+    if (typeof value === 'number' && String(value) !== source) spellingsIn(this).set(key, source);
+    else if (typeof value === 'object' && value !== null && spellings.has(value)) spellingsIn(this);
     return value;
   });
+}
+
+function spellingsIn(holder: object): Map<string, string> {
+  const own = spellings.get(holder) ?? new Map<string, string>();
+  spellings.set(holder, own);
+  return own;
+}
+
+/** Whether JSON has a number that would be written differently. */
+function hasOwnSpelling(json: string): boolean {
+  let isInString = false;
+  for (let at = 0; at < json.length; at += 1) {
+    const code = json.charCodeAt(at);
+    if (code === QUOTE) isInString = !isInString;
+    else if (code === BACKSLASH) at += 1;
+    else if (!isInString && (code === MINUS || (code >= ZERO && code <= NINE))) {
+      NUMBER.lastIndex = at;
+      NUMBER.test(json);
+      const source = json.slice(at, NUMBER.lastIndex);
+      if (String(Number(source)) !== source) return true;
+      at += source.length - 1;
+    }
+  }
+  return false;
 }
 
 /**
@@ -36,7 +69,9 @@ export function parseExactly(text: string): unknown {
  */
 export function exactJsonOf(wrapper: { readonly json?: unknown }): string {
   try {
-    return spellings.get(wrapper)?.get('json') ?? JSON.stringify(wrapper.json, asWritten);
+    const own = spellings.get(wrapper);
+    if (own === undefined) return JSON.stringify(wrapper.json);
+    return own.get('json') ?? JSON.stringify(wrapper.json, asWritten);
   } catch (cause) {
     if (!(cause instanceof RangeError)) throw cause;
     throw new WalrusError('MALFORMED', 'json is nested too deeply', { cause });

@@ -4,6 +4,11 @@ import { invalid } from '../../../protocol/http/schema.ts';
 
 /** Parsing blocks the node, and takes memory, for each value. */
 const VALUE_COUNT_MAX = 250_000;
+const QUOTE = 0x22;
+const COMMA = 0x2c;
+const BRACKET = 0x5b;
+const BACKSLASH = 0x5c;
+const BRACE = 0x7b;
 
 /** @throws {WalrusError} MALFORMED */
 export function decodePart(part: string): string {
@@ -18,11 +23,10 @@ function valueCountOf(json: string): number {
   let count = 0;
   let isInString = false;
   for (let at = 0; at < json.length; at += 1) {
-    const character = json[at];
-    if (character === '"') isInString = !isInString;
-    else if (character === '\\') at += 1;
-    else if (!isInString && (character === ',' || character === '[' || character === '{'))
-      count += 1;
+    const code = json.charCodeAt(at);
+    if (code === QUOTE) isInString = !isInString;
+    else if (code === BACKSLASH) at += 1;
+    else if (!isInString && (code === COMMA || code === BRACKET || code === BRACE)) count += 1;
   }
   return count;
 }

@@ -4,6 +4,7 @@ import { KIB, MIB } from '../../../../base/units.ts';
 import { JOB_TIME, NEW_RECORD, PRODUCED } from '../../../../protocol/http/records.ts';
 import type { NewHeaders, Produced } from '../../../../protocol/http/records.ts';
 import { count, either, list, optional, string } from '../../../../protocol/http/schema.ts';
+import type { ValueOf } from '../../../../protocol/http/schema.ts';
 import { invalidRecordsOf } from '../../../../protocol/invalidRecords.ts';
 import { withJobTime } from '../../../../protocol/jobTime.ts';
 import { partitionOf } from '../../../../protocol/partitioner.ts';
@@ -48,17 +49,7 @@ export const PRODUCE_ROUTES = {
     isPartial: ({ results }) => results.some(({ error }) => error !== undefined),
     handle(call, { topic }, body) {
       const nowMs = now(call);
-      const records = [body]
-        .flat()
-        .map(({ key = null, value, headers = [], partition, timestampMs = nowMs, ...time }) => {
-          const record = { value: bytesOf(value), headers: headersOf(headers), timestampMs };
-          return {
-            ...record,
-            key: bytesOf(key),
-            headers: withJobTime(record, time, nowMs),
-            partition,
-          };
-        });
+      const records = [body].flat().map((given) => submittedOf(given, nowMs));
       return produce(call, topic, records);
     },
   }),
@@ -79,6 +70,14 @@ export const PRODUCE_ROUTES = {
     },
   }),
 };
+
+function submittedOf(given: ValueOf<typeof NEW_RECORD>, nowMs: number): Submitted {
+  const { key = null, partition, timestampMs = nowMs } = given;
+  const value = bytesOf(given.value);
+  const untimed = { value, headers: headersOf(given.headers ?? []), timestampMs };
+  const headers = withJobTime(untimed, given, nowMs);
+  return { key: bytesOf(key), value, headers, timestampMs, partition };
+}
 
 function isList(headers: NewHeaders): headers is Extract<NewHeaders, readonly unknown[]> {
   return Array.isArray(headers);
