@@ -62,22 +62,22 @@ export class DecodingFormatter {
     for (const record of batch.toRecords()) {
       if (leftCount === 0 || piece.sizeBytes >= PIECE_BYTES_MAX) yield finish(record.offset);
       if (leftCount === 0) return;
-      let bytes: Uint8Array;
+      let chunks: Uint8Array[];
       try {
-        bytes = await this.#formatRecord(record);
+        chunks = await this.#formatRecord(record);
       } catch (error) {
         yield finish(record.offset);
         throw error;
       }
-      piece.chunks.push(bytes);
-      piece.sizeBytes += bytes.length;
+      piece.chunks.push(...chunks);
+      for (const { length } of chunks) piece.sizeBytes += length;
       piece.count += 1;
       leftCount -= 1;
     }
     yield finish(batch.nextOffset);
   }
 
-  async #formatRecord(record: ConsumedRecord): Promise<Uint8Array> {
+  async #formatRecord(record: ConsumedRecord): Promise<Uint8Array[]> {
     const { format, delimiter, isBetween } = this.#layout;
     const key = await this.#decode(record, 'key');
     const value = await this.#decode(record, 'value');
@@ -88,7 +88,7 @@ export class DecodingFormatter {
     if (format !== 'raw' && !isBetween) chunks.push(delimiter);
     else if (format !== 'raw' && !this.#isFirst) chunks.unshift(delimiter);
     this.#isFirst = false;
-    return Buffer.concat(chunks.map((it) => (typeof it === 'string' ? Buffer.from(it) : it)));
+    return chunks.map((it) => (typeof it === 'string' ? Buffer.from(it) : it));
   }
 
   #plainOf(key: Data | null, value: Data | null): Data[] {

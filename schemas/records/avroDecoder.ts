@@ -4,7 +4,7 @@ import { isUnambiguous } from './avroEncoder.ts';
 import type { AvroKind, AvroType } from './avroTypes.ts';
 import { Input, exact } from './input.ts';
 import { shownBytes, shownNumber } from './logicalTypes.ts';
-import { FieldError, VALUE_COUNT_MAX, inField } from './values.ts';
+import { FieldError, VALUE_COUNT_MAX, fromEntries, inField } from './values.ts';
 
 /**
  * Bytes become base64. A union's value has its branch's name around it only where needed.
@@ -32,7 +32,7 @@ class Reader {
     if (this.#valueCount > VALUE_COUNT_MAX) throw new FieldError('the record has too many values');
     switch (type.kind) {
       case 'record':
-        return Object.fromEntries(
+        return fromEntries(
           type.fields.map((field) => [field.name, this.#readPart(field.name, field.type)]),
         );
       case 'array':

@@ -1,7 +1,9 @@
 /** Writes Avro's binary form of what avroDecoder.ts returns. */
-import { BinaryWriter } from '@bufbuild/protobuf/wire';
+import type { BinaryWriter } from '@bufbuild/protobuf/wire';
+import { encodeSmallUtf8 } from '../../base/binary/smallBytes.ts';
 import type { AvroKind, AvroType } from './avroTypes.ts';
 import { isTime, parseShownBytes, parseShownNumber } from './logicalTypes.ts';
+import { collectBytes } from './output.ts';
 import {
   FieldError,
   VALUE_COUNT_MAX,
@@ -21,9 +23,7 @@ const LISTED_COUNT_MAX = 10;
 
 /** A missing field gets its default. @throws {FieldError} */
 export function encodeAvro(type: AvroType, value: unknown): Uint8Array {
-  const writer = new Writer({ valueCount: 0 }, false);
-  writer.write(type, value);
-  return writer.finish();
+  return collectBytes((output) => new Writer(output, { valueCount: 0 }, false).write(type, value));
 }
 
 /** Whether the encoder finds a value's branch without its name. */
@@ -81,18 +81,15 @@ function listed(names: readonly string[]): string {
 
 class Writer {
   /** Avro's numbers are Protobuf's `sint64`, `float` and `double`. */
-  readonly #output = new BinaryWriter();
+  readonly #output: BinaryWriter;
   readonly #budget: { valueCount: number };
   /** A default in a schema has bytes in Latin-1, and no names of branches. */
   readonly #isDefault: boolean;
 
-  constructor(budget: { valueCount: number }, isDefault: boolean) {
+  constructor(output: BinaryWriter, budget: { valueCount: number }, isDefault: boolean) {
+    this.#output = output;
     this.#budget = budget;
     this.#isDefault = isDefault;
-  }
-
-  finish(): Uint8Array {
-    return this.#output.finish();
   }
 
   write(type: AvroType, value: unknown): void {
@@ -122,8 +119,8 @@ class Writer {
   }
 
   #writeString(value: unknown): void {
-    const bytes = new TextEncoder().encode(toText(value));
-    this.#output.sint64(bytes.length).raw(bytes);
+    const bytes = encodeSmallUtf8(toText(value));
+    this.#output.sint32(bytes.length).raw(bytes);
   }
 
   #writeBytes(type: AvroType, value: unknown): void {
@@ -190,8 +187,6 @@ class Writer {
   }
 
   #encode(type: AvroType, value: unknown, isDefault: boolean): Uint8Array {
-    const writer = new Writer(this.#budget, isDefault);
-    writer.write(type, value);
-    return writer.finish();
+    return collectBytes((output) => new Writer(output, this.#budget, isDefault).write(type, value));
   }
 }

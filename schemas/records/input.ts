@@ -3,6 +3,7 @@ import { FieldError } from './values.ts';
 
 const VARINT_BITS_MAX = 70n;
 const FLOAT_DIGITS_MAX = 9;
+const TOO_SHORT = 'the payload ends too early for this schema';
 
 export class Input {
   readonly #bytes: Uint8Array;
@@ -30,8 +31,7 @@ export class Input {
 
   take(count: number | bigint): Uint8Array {
     const end = this.#at + Number(count);
-    if (!(end >= this.#at && end <= this.#bytes.length))
-      throw new FieldError('the payload ends too early for this schema');
+    if (!(end >= this.#at && end <= this.#bytes.length)) throw new FieldError(TOO_SHORT);
     return this.#bytes.subarray(this.#at, (this.#at = end));
   }
 
@@ -51,13 +51,22 @@ export class Input {
   }
 
   varint(): bigint {
-    let value = 0n;
-    for (let shift = 0n; shift < VARINT_BITS_MAX; shift += 7n) {
-      const byte = this.take(1)[0] ?? 0;
+    const first = this.#byte();
+    if (first < 0x80) return BigInt(first);
+    let value = BigInt(first & 0x7f);
+    for (let shift = 7n; shift < VARINT_BITS_MAX; shift += 7n) {
+      const byte = this.#byte();
       value |= BigInt(byte & 0x7f) << shift;
       if (byte < 0x80) return value;
     }
     throw new FieldError('a number is too long');
+  }
+
+  #byte(): number {
+    const byte = this.#bytes[this.#at];
+    if (byte === undefined) throw new FieldError(TOO_SHORT);
+    this.#at += 1;
+    return byte;
   }
 
   zigzag(): bigint {

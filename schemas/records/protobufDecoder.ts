@@ -7,13 +7,14 @@ import { concatBytes } from '../../base/binary/bytes.ts';
 import { SCHEMA_DEPTH_MAX } from '../../base/schemas/limits.ts';
 import { Input } from './input.ts';
 import { ANY, SCALARS, TYPE_FIELD, elementOf, isGroup, wireTypeOf } from './protobufTypes.ts';
-import type { Element, ProtobufTypes } from './protobufTypes.ts';
-import { FieldError, VALUE_COUNT_MAX, inField, isFields, toBytes } from './values.ts';
+import type { Element, MessageFields, ProtobufTypes } from './protobufTypes.ts';
+import { FieldError, VALUE_COUNT_MAX, fromEntries, inField, isFields, toBytes } from './values.ts';
 import type { Fields } from './values.ts';
 import { isWellKnown, shownMessage } from './wellKnown.ts';
 
 /** Every number reads its zero value from these. */
 const ZEROS = new Uint8Array(8);
+const NO_BYTES = new Uint8Array(0);
 /** By their numbers. */
 const WIRE_TYPES = [
   WireType.Varint,
@@ -60,10 +61,9 @@ function withType(name: string, type: DescMessage, value: unknown): Fields {
 /** Splits a message by field number. With `group`, it stops at that group's end tag. */
 function readParts(
   input: Input,
-  { type, group }: { type?: DescMessage; group?: number } = {},
+  { fields, group }: { fields?: MessageFields; group?: number } = {},
 ): { parts: Map<number, Part[]>; end: number } {
   const parts = new Map<number, Part[]>();
-  const names = new Map(type?.fields.map(({ number, name }) => [number, name]));
   while (group !== undefined || !input.isAtEnd) {
     const end = input.position;
     const tag = input.varint();
@@ -75,7 +75,9 @@ function readParts(
     parts.set(number, own);
     own.push({
       wire,
-      bytes: inField(names.get(number) ?? String(number), () => readPart(input, number, wire)),
+      bytes: inField(fields?.byNumber.get(number)?.name ?? String(number), () =>
+        readPart(input, number, wire),
+      ),
     });
   }
   return { parts, end: input.position };
@@ -102,7 +104,7 @@ class Reader {
   }
 
   readMessage(type: DescMessage, bytes: Uint8Array): unknown {
-    const { parts } = readParts(new Input(bytes), { type });
+    const { parts } = readParts(new Input(bytes), { fields: this.#types.fieldsOf(type) });
     const entries: [string, unknown][] = [];
     for (const field of type.fields) {
       const own = parts.get(field.number) ?? [];
@@ -117,7 +119,7 @@ class Reader {
       );
       entries.push([String(number), values.length > 1 ? values : values[0]]);
     }
-    const fields = Object.fromEntries(entries);
+    const fields = fromEntries(entries);
     return type.typeName === ANY ? this.#unpack(fields) : shownMessage(type.typeName, fields);
   }
 
@@ -170,7 +172,7 @@ class Reader {
 
 function readScalar(type: ScalarType, part: Part | undefined): unknown {
   const { wire, read } = SCALARS[type];
-  const zero = wire === WireType.LengthDelimited ? new Uint8Array(0) : ZEROS;
+  const zero = wire === WireType.LengthDelimited ? NO_BYTES : ZEROS;
   return read(new Input(part?.bytes ?? zero));
 }
 

@@ -1,12 +1,14 @@
 /** Writes Protobuf's binary form of what protobufDecoder.ts returns. Fields may have JSON names. */
 import { ScalarType } from '@bufbuild/protobuf';
 import type { DescEnum, DescField, DescMessage } from '@bufbuild/protobuf';
-import { BinaryWriter, WireType } from '@bufbuild/protobuf/wire';
+import { WireType } from '@bufbuild/protobuf/wire';
+import type { BinaryWriter } from '@bufbuild/protobuf/wire';
 import { FeatureSet_FieldPresence as Presence } from '@bufbuild/protobuf/wkt';
 import { toBase64 } from '../../base/binary/base64.ts';
 import { concatBytes } from '../../base/binary/bytes.ts';
+import { collectBytes } from './output.ts';
 import { ANY, SCALARS, TYPE_FIELD, elementOf, isGroup, wireTypeOf } from './protobufTypes.ts';
-import type { Element, ProtobufTypes } from './protobufTypes.ts';
+import type { Element, MessageFields, ProtobufTypes } from './protobufTypes.ts';
 import { FieldError, inField, isFields, mismatch, toFields, toList, toText } from './values.ts';
 import type { Fields } from './values.ts';
 import { JSON_VALUE, isWellKnown, parseShownMessage } from './wellKnown.ts';
@@ -24,10 +26,11 @@ export function encodeProtobuf(types: ProtobufTypes, value: unknown): Uint8Array
   const type = name === null ? first : types.find(name);
   if (type?.file !== types.file) throw FieldError.at(TYPE_FIELD, 'the schema has no such message');
   const indexes = types.indexesOf(type);
-  const output = new BinaryWriter();
-  for (const each of type === first ? [0] : [indexes.length, ...indexes]) output.sint32(each);
   const content = isNamed ? withoutType(type, value) : value;
-  return output.raw(new Writer(types).encodeMessage(type, content)).finish();
+  return collectBytes((output) => {
+    for (const each of type === first ? [0] : [indexes.length, ...indexes]) output.sint32(each);
+    new Writer(types).writeMessage(output, type, content);
+  });
 }
 
 function withoutType({ typeName }: DescMessage, value: Fields): unknown {
@@ -42,26 +45,25 @@ class Writer {
     this.#types = types;
   }
 
-  encodeMessage(type: DescMessage, value: unknown): Uint8Array {
+  writeMessage(output: BinaryWriter, type: DescMessage, value: unknown): void {
     const { typeName } = type;
     const given =
       typeName === ANY ? this.#pack(toFields(value)) : parseShownMessage(typeName, value);
-    const values = matchFields(type, given);
-    const output = new BinaryWriter();
-    for (const field of type.fields.toSorted((a, b) => a.number - b.number)) {
+    const { byNumber, byName } = this.#types.fieldsOf(type);
+    const values = matchFields(typeName, byName, given);
+    for (const field of byNumber.values()) {
       if (values.has(field))
         inField(field.name, () => this.#writeField(output, field, values.get(field)));
       else if (field.presence === Presence.LEGACY_REQUIRED)
         throw FieldError.at(field.name, 'it is required');
     }
-    return output.finish();
   }
 
   #pack(given: Fields): Fields {
     const url = inField(TYPE_FIELD, () => toText(given[TYPE_FIELD] ?? null));
     const type = this.#types.find(url);
     if (type !== undefined)
-      return { type_url: url, value: toBase64(this.encodeMessage(type, withoutType(type, given))) };
+      return { type_url: url, value: toBase64(this.#encode(type, withoutType(type, given))) };
     if (Object.keys(given).length === 2 && 'value' in given)
       return { type_url: url, value: given['value'] };
     throw FieldError.at(TYPE_FIELD, 'the schema has no such message: give "value" in base64');
@@ -103,12 +105,11 @@ class Writer {
 
   /** Returns what follows the tag; for a message, without its length. */
   #encode(element: Element, value: unknown): Uint8Array {
-    if (typeof element !== 'number' && element.kind === 'message')
-      return this.encodeMessage(element, value);
-    const output = new BinaryWriter();
-    if (typeof element === 'number') SCALARS[element].write(output, value);
-    else SCALARS[ScalarType.INT32].write(output, enumNumber(element, value));
-    return output.finish();
+    return collectBytes((output) => {
+      if (typeof element === 'number') SCALARS[element].write(output, value);
+      else if (element.kind === 'message') this.writeMessage(output, element, value);
+      else SCALARS[ScalarType.INT32].write(output, enumNumber(element, value));
+    });
   }
 }
 
@@ -127,14 +128,16 @@ function enumNumber({ values, typeName }: DescEnum, value: unknown): number {
 }
 
 /** Finds the field of each name. null leaves a field unset, unless it holds any JSON. */
-function matchFields(type: DescMessage, given: Fields): Map<DescField, unknown> {
+function matchFields(
+  typeName: string,
+  byName: MessageFields['byName'],
+  given: Fields,
+): Map<DescField, unknown> {
   const values = new Map<DescField, unknown>();
   const taken = new Map<object, string>();
   for (const [name, value] of Object.entries(given)) {
-    const field =
-      type.fields.find((each) => each.name === name) ??
-      type.fields.find((each) => each.jsonName === name);
-    if (field === undefined) throw FieldError.at(name, `${type.typeName} has no such field`);
+    const field = byName.get(name);
+    if (field === undefined) throw FieldError.at(name, `${typeName} has no such field`);
     const holdsJson = field.fieldKind === 'message' && field.message.typeName === JSON_VALUE;
     if (value === null && !holdsJson) continue;
     const rival = taken.get(field.oneof ?? field);

@@ -122,10 +122,18 @@ export function isGroup(field: DescField): boolean {
   return field.fieldKind !== 'map' && 'delimitedEncoding' in field && field.delimitedEncoding;
 }
 
+export interface MessageFields {
+  /** In ascending order. */
+  readonly byNumber: ReadonlyMap<number, DescField>;
+  /** Also by JSON name, unless that is another field's name. */
+  readonly byName: ReadonlyMap<string, DescField>;
+}
+
 export class ProtobufTypes {
   readonly file: DescFile;
   /** Of the file and its imports, by full name. */
   readonly #messages = new Map<string, DescMessage>();
+  readonly #fields = new Map<DescMessage, MessageFields>();
 
   constructor(file: DescFile) {
     this.file = file;
@@ -142,6 +150,22 @@ export class ProtobufTypes {
   /** @param name - A full name, or the URL in an Any. */
   find(name: string): DescMessage | undefined {
     return this.#messages.get(name.slice(name.lastIndexOf('/') + 1));
+  }
+
+  fieldsOf(message: DescMessage): MessageFields {
+    const known = this.#fields.get(message);
+    if (known !== undefined) return known;
+    const { fields } = message;
+    const sorted = fields.toSorted((a, b) => a.number - b.number);
+    const found = {
+      byNumber: new Map(sorted.map((field) => [field.number, field])),
+      byName: new Map([
+        ...fields.toReversed().map((field) => [field.jsonName, field] as const),
+        ...fields.map((field) => [field.name, field] as const),
+      ]),
+    };
+    this.#fields.set(message, found);
+    return found;
   }
 
   /** Follows Confluent's message indexes. They count the hidden entry type of a map. */

@@ -357,3 +357,17 @@ test.each(SAMPLES)(
     expect(encode(value)).toEqual([...payload]);
   },
 );
+
+test.each([
+  [
+    'AVRO',
+    '{"type":"record","name":"A","fields":[{"name":"a","type":"int"},{"name":"b","type":"int"}]}',
+    [2, 4],
+  ],
+  ['PROTOBUF', 'syntax = "proto3"; message A { int32 a = 1; int32 b = 2; }', [0, 8, 1, 16, 2]],
+] as const)('a rejected %s record leaves no bytes in the next one', (type, text, bytes) => {
+  const encode = createEncoder({ type, text, references: [] });
+  const first = encode('{"a":1,"b":2}');
+  expect(() => encode('{"a":7,"b":"x"}')).toThrow('integer');
+  expect([first, encode('{"a":1,"b":2}')].map((each) => [...each])).toEqual([bytes, bytes]);
+});

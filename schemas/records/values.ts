@@ -79,6 +79,16 @@ export function isFields(value: unknown): value is Fields {
   return isObject && !Array.isArray(value) && !(value instanceof LongNumber);
 }
 
+/** As `Object.fromEntries`, which takes several times as long. */
+export function fromEntries(entries: readonly (readonly [string, unknown])[]): Fields {
+  const fields: Record<string, unknown> = {};
+  for (const [name, value] of entries) {
+    if (name === '__proto__') return Object.fromEntries(entries); // assigning it adds no field
+    fields[name] = value;
+  }
+  return fields;
+}
+
 function show(value: unknown): string {
   if (Array.isArray(value)) return 'an array';
   if (isFields(value)) return 'an object';

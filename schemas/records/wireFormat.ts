@@ -8,6 +8,7 @@
  * | 4 or 16 | the id, big-endian, or the GUID |
  */
 import { concatBytes } from '../../base/binary/bytes.ts';
+import { allocateSmall } from '../../base/binary/smallBytes.ts';
 import { uuidText } from './scalars.ts';
 import { FieldError } from './values.ts';
 
@@ -26,7 +27,9 @@ export interface Framed {
 export function readFrame(bytes: Uint8Array): Framed | null {
   if (bytes[0] === 0 && bytes.length >= ID_END) {
     const id = new DataView(bytes.buffer, bytes.byteOffset).getUint32(1);
-    return { schema: id, payload: bytes.subarray(ID_END) };
+    // Not a Buffer, whose views are slow to make.
+    const payload = new Uint8Array(bytes.buffer, bytes.byteOffset + ID_END, bytes.length - ID_END);
+    return { schema: id, payload };
   }
   if (bytes[0] !== 1 || bytes.length < GUID_END) return null;
   return { schema: uuidText(bytes.subarray(1, GUID_END)), payload: bytes.subarray(GUID_END) };
@@ -40,8 +43,9 @@ export function splitFrame(data: Uint8Array, header: Uint8Array | null): Framed 
 }
 
 export function withSchemaId(id: number, payload: Uint8Array): Uint8Array {
-  const bytes = new Uint8Array(ID_END + payload.length);
-  new DataView(bytes.buffer).setUint32(1, id);
+  const bytes = allocateSmall(ID_END + payload.length);
+  bytes[0] = 0;
+  new DataView(bytes.buffer, bytes.byteOffset).setUint32(1, id);
   bytes.set(payload, ID_END);
   return bytes;
 }
