@@ -89,9 +89,11 @@ export class Acknowledger {
   async #send(partition: number, acks: readonly Run[]): Promise<void> {
     const { world, link, group, topic } = this.#options;
     const deadlineMs = world.clock.monotonicMs() + RETRY_MS_MAX;
+    const mayLinger = acks.every(({ outcome }) => outcome === 'accept');
+    const request = { group, topic, partition, acks, mayLinger };
     for (let failures = 1; !this.#isStopped; failures += 1) {
       const sentMs = world.clock.monotonicMs();
-      const response = await link.send(APIS.Acknowledge, { group, topic, partition, acks });
+      const response = await link.send(APIS.Acknowledge, request);
       if (!(response instanceof WalrusError)) {
         this.#confirm(acks, response, sentMs);
         return;

@@ -111,7 +111,7 @@ export class QueueService extends Service {
         const lost = await shares.acknowledge(
           { ...name, group },
           acks.map((each) => ({ ...each, lockId, reason: '' })),
-          true,
+          { isAtomic: true },
         );
         return lost.length === 0;
       },
@@ -161,9 +161,7 @@ export class QueueService extends Service {
             reservation,
             returns,
             acknowledge: (outcome) =>
-              void shares
-                .acknowledge(name, toAcks(ranges, lockId, outcome), false)
-                .catch(asWalrusError),
+              void shares.acknowledge(name, toAcks(ranges, lockId, outcome)).catch(asWalrusError),
           });
         },
       });

@@ -96,7 +96,13 @@ const ACKNOWLEDGEMENT = struct({
 });
 export type ShareAck = ValueOf<typeof ACKNOWLEDGEMENT>;
 
-const ACKNOWLEDGE_REQUEST = struct({ ...QUEUE_NAME, partition: u32, acks: list(ACKNOWLEDGEMENT) });
+const ACKNOWLEDGE_REQUEST = struct({
+  ...QUEUE_NAME,
+  partition: u32,
+  acks: list(ACKNOWLEDGEMENT),
+  /** The sender is not waiting, so the outcomes may share the write of the next lock. */
+  mayLinger: added(1, bool),
+});
 export type AcknowledgeRequest = ValueOf<typeof ACKNOWLEDGE_REQUEST>;
 
 const ACKNOWLEDGE_RESPONSE = struct({

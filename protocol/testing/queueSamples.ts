@@ -46,6 +46,7 @@ export const QUEUE_SAMPLES = {
           delayMs: u32,
         }),
       ),
+      mayLinger: fc.boolean(),
     }),
     fc.record({ lockDurationMs: u32, lost: fc.array(u32) }),
   ],

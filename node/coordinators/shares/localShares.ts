@@ -65,6 +65,12 @@ export interface LockRequest extends LockOwner, Demand, ShareWait {
   readonly denialOf?: (name: ShareName) => WalrusError | null;
 }
 
+interface AcknowledgeOptions {
+  /** Applies none unless all are valid. */
+  readonly isAtomic?: boolean;
+  readonly mayLinger?: boolean | undefined;
+}
+
 interface LockResult {
   /** The partitions that have records or a failure. */
   readonly results: ReadonlyMap<ShareName, LockedDelivery | WalrusError>;
@@ -232,7 +238,7 @@ export class LocalShares {
   async acknowledge(
     name: ShareName,
     acks: readonly ShareAck[],
-    isAtomic: boolean,
+    { isAtomic = false, mayLinger = false }: AcknowledgeOptions = {},
   ): Promise<number[]> {
     if (
       acks.length > ACK_COUNT_MAX ||
@@ -246,7 +252,7 @@ export class LocalShares {
     const partition = this.#open(name);
     if (partition instanceof WalrusError) throw partition;
     const lost = partition.acknowledge(acks, isAtomic);
-    const isApplied = await partition.store();
+    const isApplied = await (mayLinger ? partition.storeSoon() : partition.store());
     if (!isApplied) throw notShareLeader(name);
     return lost;
   }

@@ -101,7 +101,7 @@ export class QueueRouter {
     rpc.handle(UPCOMING_JOBS, (request) => local.upcoming(request));
     rpc.handle(APIS.FailJob, (request) => local.fail(request));
     rpc.handle(APIS.Acknowledge, async (request) => ({
-      lost: await local.acknowledge(request, request.acks, false),
+      lost: await local.acknowledge(request, request.acks, { mayLinger: request.mayLinger }),
       lockDurationMs: shareConfigsOf(router.metadata, request.group).lockMs,
     }));
   }

@@ -133,7 +133,7 @@ export class SharePartition {
     const writer = (this.#writer = new ShareWriter(stored, {
       store,
       window,
-      defer: (run) => context.clock.defer(run),
+      clock: context.clock,
       waiting: () => this.dispatcher?.waiting,
       onEnd: (isStored) => (isStored ? this.#continue() : this.close()),
     }));
@@ -237,7 +237,7 @@ export class SharePartition {
       { window: this.#window, log, rules, newCountMax: this.#newCountMax, delay, dispatcher },
       demand,
     );
-    if (this.#window.hasChanges) void this.store();
+    if (this.#window.hasChanges) void this.storeSoon();
     this.#tickAt(selection.dueMs);
     return selection;
   }
@@ -358,6 +358,11 @@ export class SharePartition {
   /** @returns whether the metadata has all changes so far. That also confirms this leader. */
   store(): Promise<boolean> {
     return this.#writer.store();
+  }
+
+  /** As `store`, but shares the next write if that comes soon, so that no lock waits behind it. */
+  storeSoon(): Promise<boolean> {
+    return this.#writer.storeSoon();
   }
 
   /** A write makes space for more jobs, and a selection may have failed some. */

@@ -83,11 +83,15 @@ export class ShareStore {
 
   async #propose(updates: readonly Update[]): Promise<null[]> {
     const { metadata } = this.#context.parts;
+    const type = supports(metadata.state, 'jobQueues') ? 'UpdateJobs' : commandFor(updates);
+    // The locks of Kafka's workers decide which leader every node advertises (Q5).
+    const isOwn = !updates.some(
+      (update) =>
+        metadata.state.shares.sessionLocksIn(update).length > 0 ||
+        update.added.some(({ state }) => state === 'InSession'),
+    );
     try {
-      await metadata.propose({
-        type: supports(metadata.state, 'jobQueues') ? 'UpdateJobs' : commandFor(updates),
-        updates,
-      });
+      await metadata.propose({ type, updates }, { isOwn });
     } catch (error) {
       if (!isWalrusError(error)) this.#context.onBug(error); // `write` looks the outcome up
     }

@@ -1,4 +1,5 @@
 /** Stores the changes of one share partition: one write at a time, which those that wait share. */
+import type { Clock, Timer } from '../../../base/system/clock.ts';
 import { rangeWith } from '../../state/pendingRanges.ts';
 import type { ShareProgress, WaitingJobs } from '../../state/shares.ts';
 import { FailureNotes, NO_FAILURES } from './failureNotes.ts';
@@ -8,11 +9,13 @@ import type { ShareWindow, WindowChanges } from './shareWindow.ts';
 
 /** The ranges of failed records that one command forgets. */
 const FORGOTTEN_RANGES_MAX = 8000;
+/** How long `storeSoon` waits for a write to share. */
+export const LINGER_MS = 10;
 
 interface WriterOptions {
   readonly store: ShareStore;
   readonly window: ShareWindow;
-  readonly defer: (run: () => void) => void;
+  readonly clock: Clock;
   readonly waiting: () => WaitingJobs | undefined;
   /** Hears of the end of each write. After one has failed, all later ones do. */
   readonly onEnd: (isStored: boolean) => void;
@@ -27,6 +30,7 @@ export class ShareWriter {
   /** The last write, and whether it has yet to read the window. */
   #writing = Promise.resolve(true);
   #isWritePlanned = false;
+  #lingering: (PromiseWithResolvers<boolean> & { readonly timer: Timer }) | null = null;
   #waiting: WaitingJobs | undefined;
   #isClosed = false;
 
@@ -58,12 +62,25 @@ export class ShareWriter {
       this.#options.onEnd(isStored);
       return isStored;
     });
+    this.#lingering?.timer.cancel();
+    this.#lingering?.resolve(this.#writing);
+    this.#lingering = null;
     return this.#writing;
   }
 
+  /** As `store`, for changes that are not urgent. They share the next write, if that comes soon. */
+  storeSoon(): Promise<boolean> {
+    if (this.#isWritePlanned || this.#isClosed) return this.store();
+    this.#lingering ??= {
+      ...Promise.withResolvers<boolean>(),
+      timer: this.#options.clock.setTimer(LINGER_MS, () => void this.store()),
+    };
+    return this.#lingering.promise;
+  }
+
   async #write(): Promise<boolean> {
-    const { store, window, defer } = this.#options;
-    await new Promise<void>((resolve) => defer(resolve));
+    const { store, window, clock } = this.#options;
+    await new Promise<void>((resolve) => clock.defer(resolve));
     this.#isWritePlanned = false;
     const { group, topic, partition } = this.stored;
     const waiting = (this.#waiting = this.#options.waiting());
@@ -96,6 +113,7 @@ export class ShareWriter {
 
   close(): void {
     this.#isClosed = true;
+    if (this.#lingering !== null) void this.store();
   }
 }
 

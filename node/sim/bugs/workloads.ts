@@ -50,7 +50,7 @@ export const WORKLOAD_BUGS: readonly PlantedBug[] = [
     changes: [
       {
         file: `${SHARES}/localShares.ts`,
-        find: 'await partition.store()',
+        find: 'await (mayLinger ? partition.storeSoon() : partition.store())',
         replace: 'partition.store()',
       },
     ],
