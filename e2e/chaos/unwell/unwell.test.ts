@@ -50,6 +50,17 @@ test('problemsOf() names each missed target', () => {
 });
 
 test.each([
+  ['loss-5:leader', 2300, 0],
+  ['loss-5', 2500, 1],
+  ['loss-20', 1200, 1],
+])('under %s, a p99 of %i ms misses %i targets', (fault, p99Ms, count) => {
+  const times = { p99Ms, worstMs: p99Ms, healingMs: 0, isStalled: false };
+  const flows = [{ client: 'java', flow: 'jobs', ...times }];
+  const rest = { diagnosis: null, returnMs: 0, idleShare: 1, violations: [] };
+  expect(problemsOf({ fault, flows, ...rest })).toHaveLength(count);
+});
+
+test.each([
   ['--scenario unwell --faults mtu:boss', 'not "mtu:boss"'],
   ['--scenario unwell --seconds 10', '25..'],
   ['--scenario unwell --nodes 5', 'has 3 nodes'],

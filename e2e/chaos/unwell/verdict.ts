@@ -4,6 +4,11 @@ import type { Diagnosis } from './walrusChecks.ts';
 /** From this time into a fault on, the p99 must be within its limit. */
 export const SETTLE_MS = 15_000;
 const P99_MS_MAX = 1000;
+/**
+ * At 5 % loss the node stays in service, and a trial's p99 is about its slowest operation. Among
+ * its thousands of packets, one is often lost three times. Linux then waits 200 + 400 + 800 ms.
+ */
+const RETRANSMISSIONS_MS = 1400;
 export const HEALING_MS_MAX = 5000;
 const IDLE_SHARE_MIN = 0.2;
 
@@ -38,13 +43,15 @@ function timeText(ms: number): string {
 }
 
 /** Lists the violations and the missed targets. */
-export function problemsOf({ flows, diagnosis, returnMs, violations }: TrialResult): string[] {
+export function problemsOf(trial: TrialResult): string[] {
+  const { fault, flows, diagnosis, returnMs, violations } = trial;
+  const p99MsMax = P99_MS_MAX + (fault.split(':')[0] === 'loss-5' ? RETRANSMISSIONS_MS : 0);
   const over = (what: string, ms: number, limitMs: number): string[] =>
     ms < limitMs ? [] : [`${what}: ${timeText(ms)}, not within ${timeText(limitMs)}`];
   return [
     ...violations,
     ...flows.flatMap(({ client, flow, p99Ms, healingMs }) => [
-      ...over(`${client} ${flow}, p99`, p99Ms, P99_MS_MAX),
+      ...over(`${client} ${flow}, p99`, p99Ms, p99MsMax),
       ...over(`${client} ${flow}, after the fault`, healingMs, HEALING_MS_MAX),
     ]),
     ...over('a record through the healed node', returnMs ?? 0, HEALING_MS_MAX),
