@@ -99,11 +99,20 @@ const CONSUME: Feature = {
       rig.kcat(`-C -t ${topic} -c ${count} ${NO_WAITS}`),
     ),
     HTTP: timed(readPages),
-    'HTTP, search': timed((run) => readPages(run, '&search=sku-1234')),
-    'HTTP, search in any case': timed((run) => readPages(run, '&search=SKU-1234&ignoreCase=true')),
     CLI: printing(({ rig, topic }) => rig.cli(`consume ${topic}`)),
     'CLI, `--format json`': printing(({ rig, topic }) => rig.cli(`consume ${topic} --format json`)),
     embedded: timed(({ rig, topic }) => countItems(rig.store.topic(topic).records())),
+  },
+};
+
+const SEARCH: Feature = {
+  name: 'search',
+  unit: 'record',
+  count: 10_000,
+  setUp: fillTopic,
+  ways: {
+    HTTP: timed((run) => readPages(run, '&search=sku-1234')),
+    'HTTP, in any case': timed((run) => readPages(run, '&search=SKU-1234&ignoreCase=true')),
   },
 };
 
@@ -254,4 +263,4 @@ const TABLE: Feature = {
   },
 };
 
-export const RECORD_FEATURES = [PRODUCE, CONSUME, GROUP, COMMIT, TRANSACTION, TABLE];
+export const RECORD_FEATURES = [PRODUCE, CONSUME, SEARCH, GROUP, COMMIT, TRANSACTION, TABLE];
