@@ -61,6 +61,11 @@ if (isOldNode()) {
   // option on.
   if (MOVE_MANY_BYTES.includes(process.argv[2]) && process.versions.node.startsWith('24.'))
     v8.setFlagsFromString('--external-memory-accounted-in-global-limit');
+  // V8 compacts and shrinks a heap that has had no full collection for 100 s, however busy it is.
+  // That stops a node for up to 150 ms, and all nodes at once if they have started together.
+  // Only the V8 of Node 24, which the image has, has this option.
+  if (process.argv[2] === 'node' && process.versions.node.startsWith('24.'))
+    v8.setFlagsFromString('--no-memory-reducer-favors-memory');
   // A reader's heap is small. After a full collection, V8 may set a limit that the next few
   // responses exceed, and then collects everything again and again. That halves the rate.
   if (READ_MANY_BYTES.includes(process.argv[2]))
