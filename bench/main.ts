@@ -8,6 +8,7 @@ import process from 'node:process';
 import { messageOf } from '../base/errors.ts';
 import { SILENT } from '../base/system/log.ts';
 import { installNativeCrc32c } from '../node/io/process/nativeCrc32c.ts';
+import { writeBacklog } from './backlogTable.ts';
 import { writeContests } from './contestTable.ts';
 import { runServices } from './everyday/everyday.ts';
 import { runHeadline } from './headline/headline.ts';
@@ -137,6 +138,8 @@ async function run(options: BenchOptions, items: readonly BenchItem[]): Promise<
   if (failures.length > 0) process.exitCode = 1;
   else if (options.documented === 'kafka-scale-out')
     SCALE_OUT.writeDocuments(`Walrus ${versionOf(ROOT)}, ${machineOf(before)}`);
+  else if (options.documented === 'backlog')
+    writeBacklog(ROOT, measurements, describeRun(before, options));
   else if (options.documented !== undefined)
     writeContests(ROOT, options.documented, contests, describeRun(before, options));
 }

@@ -13,6 +13,7 @@ const STEADY: Choice = ['steady-16', 'new-steady-16'];
 const WRITE: Choice = ['write-100', 'fixed-100'];
 const SPEED_ROWS = [STEADY, 'read-100', WRITE];
 const THREAD_ROWS = [WRITE];
+const BACKLOG_ROW = 'from the device, rate';
 const CPU_UNIT = 'µs per record';
 const HEADER = ['Workload', 'Unit', 'Walrus', KAFKA_NAME];
 const RATIO_COLUMN = HEADER.length;
@@ -23,8 +24,13 @@ export function writeReadmeTable(root: string): void {
   const page = fs.readFileSync(path.join(root, 'docs/benchmarks.md'), 'utf8');
   const speeds = readSection(page, 'headline');
   const everyday = readSection(page, 'everyday');
+  const backlog = readSection(page, 'backlog');
   const rows = [
     ...prefixTitles('', selectRows(speeds.rows, SPEED_ROWS)),
+    ...prefixTitles(
+      'first read of a backlog ',
+      backlog.rows.filter(([title]) => title === BACKLOG_ROW),
+    ),
     ...prefixTitles('busiest thread: ', selectRows(readSection(page, 'threads').rows, THREAD_ROWS)),
     ...prefixTitles(
       '30 small services: ',
@@ -33,7 +39,7 @@ export function writeReadmeTable(root: string): void {
   ];
   rewriteMarked(path.join(root, 'README.md'), 'figures', [
     table(HEADER, rows),
-    `- Small services: ${everyday.notes}\n- The others: ${speeds.notes}`,
+    `- Small services: ${everyday.notes}\n- The backlog: ${backlog.notes}\n- The others: ${speeds.notes}`,
   ]);
 }
 
