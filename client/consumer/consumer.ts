@@ -207,7 +207,13 @@ export class Consumer<Value = Buffer, Key = Buffer> {
     commits: readonly (PartitionPosition & { readonly cursor: Cursor | undefined })[],
   ): Promise<void> {
     await this.#checkEnds(commits);
-    await group.commit(commits.map(({ partition, offset }) => ({ partition, offset })));
+    await group.commit(
+      commits.map(({ partition, offset, cursor }) => ({
+        partition,
+        offset,
+        topicId: cursor?.read.topicId,
+      })),
+    );
     for (const { cursor, offset } of commits) if (cursor !== undefined) cursor.settled = offset;
   }
 

@@ -26,7 +26,7 @@ import { PendingFetches } from './pendingFetches.ts';
 import { LEADER_CHECK_MS } from '../producer/partitionSender.ts';
 import type { SenderContext } from '../producer/partitionSender.ts';
 import type { ReadPartition } from './readPartition.ts';
-import { deletedRecords, stuckError } from './readPartition.ts';
+import { checkTopicId, deletedRecords, stuckError } from './readPartition.ts';
 import { ReadRoutes } from './readRoutes.ts';
 import { backOffMs } from '../world.ts';
 import { isLoss } from '../../protocol/client/lostRecords.ts';
@@ -262,14 +262,18 @@ export class FetchAhead {
     this.#pending.begin(route, partitions);
     this.#unlessDeposed(route, partitions, this.#pipeline.ask(route, partitions))
       .then(
-        ({ results }) => {
+        ({ results, topicIds }) => {
           if (!this.#pending.end(route, partitions)) return;
           for (const [index, partition] of partitions.entries()) {
             const result =
               results[index] ??
               new WalrusError('MALFORMED', `${route} omitted a partition from its Fetch response`);
-            if (result instanceof WalrusError) this.#failed(partition, result, route);
-            else this.#fetched(partition, result);
+            const checked =
+              result instanceof WalrusError
+                ? result
+                : (checkTopicId(partition, topicIds?.[index]) ?? result);
+            if (checked instanceof WalrusError) this.#failed(partition, checked, route);
+            else this.#fetched(partition, checked);
           }
         },
         (error: unknown) => {

@@ -100,6 +100,7 @@ export class MemberCommits {
     const saving = changed.slice(0, SAVED_COUNT_MAX);
     const positions = saving.map(({ cursor: { read }, offset }) => ({
       topic: read.topic,
+      topicId: read.topicId,
       partition: read.partition,
       offset,
     }));

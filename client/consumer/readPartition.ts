@@ -7,6 +7,8 @@ import type { TopicPartition } from '../../protocol/client/fetchPositions.ts';
 export interface ReadPartition {
   readonly topic: string;
   readonly partition: number;
+  /** Of the topic whose records were fetched, so that no new one of its name takes its place. */
+  topicId?: number | undefined;
   /** The next record to fetch. */
   fetchOffset: Offset;
   /** Whether the program has given this very offset. False once something has been fetched. */
@@ -74,6 +76,20 @@ export function stuckError(
     : 'the rest cannot be read at the moment';
   const details = { ...cause.details, partition, offset: fetchOffset };
   return new WalrusError(cause.code, `${read}; ${rest}: ${cause.message}`, { details, cause });
+}
+
+/**
+ * Notes which topic a node has read.
+ * @returns an error if it is another one than before. That is retriable if the node is behind.
+ */
+export function checkTopicId(read: ReadPartition, topicId: number | undefined): WalrusError | null {
+  const { topic } = read;
+  read.topicId ??= topicId;
+  if (topicId === undefined || topicId === read.topicId) return null;
+  if (topicId < (read.topicId ?? 0))
+    return new WalrusError('REPLICA_UNKNOWN', `The node does not know the new topic ${topic} yet`);
+  const message = `Topic ${topic} was deleted and created again: read it with a new consumer`;
+  return new WalrusError('TOPIC_NOT_FOUND', message, { details: { topic } });
 }
 
 /** What a node's error says about deleted records; null if it is about something else. */

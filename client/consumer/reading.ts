@@ -136,7 +136,7 @@ export class Reading {
     const old = cursor.read;
     const nowMs = this.#context.world.clock.monotonicMs();
     const fresh = readPartition({ ...nameOf(old), isNamed: false, start, nowMs });
-    cursor.read = { ...fresh, end: old.end, endFailure: old.endFailure };
+    cursor.read = { ...fresh, topicId: old.topicId, end: old.end, endFailure: old.endFailure };
     cursor.position = start;
     this.#partitions[this.#partitions.indexOf(old)] = cursor.read;
     this.ahead.discard(old);
@@ -170,11 +170,12 @@ export class Reading {
   rewind(): void {
     this.putBacks.forget();
     for (const cursor of this.cursors.filter(({ position, settled }) => position !== settled)) {
-      const { topic, partition, end } = cursor.read;
+      const { topic, partition, end, topicId } = cursor.read;
       const { settled: start, mustCommitStart } = cursor;
       cursor.position = start; // so that a loop has nothing left to put back
       this.remove(cursor);
-      this.add({ topic, partition, start, mustCommitStart, isNamed: false }).read.end = end;
+      const { read } = this.add({ topic, partition, start, mustCommitStart, isNamed: false });
+      Object.assign(read, { end, topicId });
     }
     this.#options.onRewound?.();
     this.ahead.changed();

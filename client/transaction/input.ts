@@ -28,7 +28,8 @@ export function progressOf(reading: Reading, cursors: readonly Cursor[]): Staged
     .map((cursor) => {
       const { read, position: readTo } = cursor;
       const offset = reading.ahead.afterGap(read, readTo);
-      return { cursor, readTo, position: { topic: read.topic, partition: read.partition, offset } };
+      const { topic, topicId, partition } = read;
+      return { cursor, readTo, position: { topic, topicId, partition, offset } };
     });
 }
 

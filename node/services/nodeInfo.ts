@@ -92,6 +92,11 @@ export class NodeInfo {
     return this.#backend.router.knowsPartition(name);
   }
 
+  /** 0 if this node knows no such topic. */
+  topicIdOf(topic: string): number {
+    return this.#backend.router.knownTopic(topic)?.topicId ?? 0;
+  }
+
   /** Creates a set that tells when partitions are worth fetching again. Not for responses. */
   idlePartitions<Item>(): IdlePartitions<Item> {
     return this.#backend.fetcher.idlePartitions();

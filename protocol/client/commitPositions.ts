@@ -2,16 +2,24 @@
  * CommitPositions: where a group continues to read. Either all offsets are set, or none
  * (CONFLICT).
  */
-import { list, omissible, struct, u64 } from '../../base/binary/fields.ts';
-import type { ValueOf } from '../../base/binary/fields.ts';
+import { added, list, omissible, struct, u64 } from '../../base/binary/fields.ts';
+import type { Field, StructOf, ValueOf } from '../../base/binary/fields.ts';
 import { GROUP_NAME, OFFSET, PARTITION_NAME, apiOf } from './codec.ts';
 
-export const NEW_OFFSET = struct({
+const PLACE = {
   ...PARTITION_NAME,
   /** The next record to read. */
   offset: OFFSET,
-});
-export type NewOffset = ValueOf<typeof NEW_OFFSET>;
+};
+export type NewOffset = StructOf<typeof PLACE> & {
+  /** Of the topic that was read. If that has been replaced, the offset is dropped. */
+  readonly topicId?: number | undefined;
+};
+
+/** @param version - The first version of the request that has the topic's id. */
+export function newOffsetSince(version: number): Field<NewOffset> {
+  return struct({ ...PLACE, topicId: added(version, u64) });
+}
 
 const REQUEST = struct({
   group: GROUP_NAME,
@@ -21,7 +29,7 @@ const REQUEST = struct({
    * them in any case.
    */
   unchangedSince: omissible(u64),
-  offsets: list(NEW_OFFSET),
+  offsets: list(newOffsetSince(2)),
 });
 export type CommitPositionsRequest = ValueOf<typeof REQUEST>;
 
@@ -31,10 +39,13 @@ const RESPONSE = struct({
 });
 export type CommitPositionsResponse = ValueOf<typeof RESPONSE>;
 
-export const commitPositions = apiOf({
-  apiKey: 9,
-  name: 'CommitPositions',
-  versions: { min: 1, max: 1 },
-  request: REQUEST,
-  response: RESPONSE,
-});
+export const commitPositions = {
+  ...apiOf({
+    apiKey: 9,
+    name: 'CommitPositions',
+    versions: { min: 1, max: 2 },
+    request: REQUEST,
+    response: RESPONSE,
+  }),
+  downgrades: true,
+};

@@ -4,8 +4,8 @@
  * Request: u32 maxWaitMs, u32 minBytes, u32 maxBytes, list partitions (text topic, u32 partition,
  * u64 offset). Response: list results, in the order of the request:
  *   u16 error number; when 0: u64 committedOffset, u64 logStartOffset, u64 nextOffset, u32
- *   batchesBytes; else a failure (failure.ts); then, after the list, the batches of all results,
- *   one after the other.
+ *   batchesBytes; else a failure (failure.ts); then, from version 2, list topicIds (u64); then
+ *   the batches of all results, one after the other.
  *
  * A client's request ends with bool readsUncommitted. That of a peer has version 0, which lacks it.
  */
@@ -52,6 +52,8 @@ export type FetchResult = FetchedPartition | WalrusError;
 export interface FetchResponse {
   /** One for each partition of the request, in order. */
   readonly results: readonly FetchResult[];
+  /** From version 2: the id of each result's topic. One that was created again has a higher id. */
+  readonly topicIds?: readonly number[];
 }
 
 function writeResult(writer: BodyWriter, result: FetchResult): void {
@@ -117,14 +119,15 @@ export const fetch: Api<FetchRequest, FetchResponse> = {
   apiKey: 7,
   name: 'Fetch',
   minVersion: 1,
-  maxVersion: 1,
+  maxVersion: 2,
+  downgrades: true,
   layout: {
     request:
       'u32 maxWaitMs, u32 minBytes, u32 maxBytes, list partitions (text topic, u32 partition, u64 offset), ' +
       'bool readsUncommitted',
     response:
       'list results (u16 errorNumber; when 0: u64 committedOffset, u64 logStartOffset, u64 nextOffset, ' +
-      'u32 batchesBytes; else a failure), then the batches of all results',
+      'u32 batchesBytes; else a failure), list topicIds (u64; since version 2), then the batches of all results',
   },
   writeRequest(writer, request, version) {
     writer.u32(request.maxWaitMs).u32(request.minBytes).u32(request.maxBytes);
@@ -146,11 +149,14 @@ export const fetch: Api<FetchRequest, FetchResponse> = {
       ...(version >= 1 && { readsUncommitted: reader.bool() }),
     };
   },
-  writeResponse(writer, response) {
+  writeResponse(writer, response, version) {
     writer.list(response.results, (_, result) => writeResult(writer, result));
+    if (version >= 2) writer.list(response.topicIds ?? [], (w, id) => w.u64(id));
   },
-  readResponse(reader) {
+  readResponse(reader, version) {
     const heads = reader.list(readResultHead);
-    return { results: heads.map((head) => readResult(reader, head)) };
+    const topicIds = version >= 2 ? reader.list((r) => r.u64()) : [];
+    const results = heads.map((head) => readResult(reader, head));
+    return topicIds.length === 0 ? { results } : { results, topicIds };
   },
 };

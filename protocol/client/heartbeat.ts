@@ -5,14 +5,14 @@
 import { bool, list, struct, text, u32 } from '../../base/binary/fields.ts';
 import type { ValueOf } from '../../base/binary/fields.ts';
 import { GROUP_NAME, apiOf } from './codec.ts';
-import { NEW_OFFSET } from './commitPositions.ts';
+import { newOffsetSince } from './commitPositions.ts';
 
 const REQUEST = struct({
   group: GROUP_NAME,
   memberId: text,
   generation: u32,
   /** Either all offsets are set, or none. */
-  offsets: list(NEW_OFFSET),
+  offsets: list(newOffsetSince(1)),
 });
 export type HeartbeatRequest = ValueOf<typeof REQUEST>;
 
@@ -24,9 +24,13 @@ const RESPONSE = struct({
 });
 export type HeartbeatResponse = ValueOf<typeof RESPONSE>;
 
-export const heartbeat = apiOf({
-  apiKey: 38,
-  name: 'Heartbeat',
-  request: REQUEST,
-  response: RESPONSE,
-});
+export const heartbeat = {
+  ...apiOf({
+    apiKey: 38,
+    name: 'Heartbeat',
+    versions: { min: 0, max: 1 },
+    request: REQUEST,
+    response: RESPONSE,
+  }),
+  downgrades: true,
+};

@@ -16,7 +16,7 @@ import {
 import type { ValueOf } from '../../base/binary/fields.ts';
 import { GROUP_NAME, OFFSET, PARTITION_NAME, apiOf } from './codec.ts';
 import type { Api } from './codec.ts';
-import { NEW_OFFSET } from './commitPositions.ts';
+import { newOffsetSince } from './commitPositions.ts';
 import { produce } from './produce.ts';
 import type { ProduceRequest, ProduceResponse } from './produce.ts';
 
@@ -59,17 +59,21 @@ const STAGE = struct({
   group: GROUP_NAME,
   /** With a member, only the group's coordinator serves the request. */
   member: nullable(struct({ memberId: text, generation: u32 })),
-  offsets: list(NEW_OFFSET),
+  offsets: list(newOffsetSince(1)),
 });
 export type StageOffsetsRequest = ValueOf<typeof STAGE>;
 
 /** Adds a group's offsets to the transaction, unless the member has to rejoin first. */
-export const stageOffsets = apiOf({
-  apiKey: 42,
-  name: 'StageOffsets',
-  request: STAGE,
-  response: struct({ isStaged: bool }),
-});
+export const stageOffsets = {
+  ...apiOf({
+    apiKey: 42,
+    name: 'StageOffsets',
+    versions: { min: 0, max: 1 },
+    request: STAGE,
+    response: struct({ isStaged: bool }),
+  }),
+  downgrades: true,
+};
 
 /** Commits, and returns the producer of the next transaction. */
 export const commitTransaction = apiOf({

@@ -14,6 +14,7 @@ import type { CursorRecord } from '../../coordinators/cursors/cursorRecord.ts';
 import type { Principal } from '../../security/principal.ts';
 import type { Services } from '../../services/services.ts';
 import { serveRegistryRequest } from '../registry/registryApi.ts';
+import { withCurrentOffsets, withTopicIds } from './recreatedTopics.ts';
 
 /**
  * A response, and the record of a shared cursor in it, which is settled once the response is
@@ -60,7 +61,7 @@ const HANDLERS: Handlers = {
 
   InitProducer: (_, { services, principal }) => services.produce.newProducer(principal, 'strict'),
   Fetch: (request, { services, principal, reservation }) =>
-    services.fetch.all(principal, request, reservation),
+    withTopicIds(services.node, request, () => services.fetch.all(principal, request, reservation)),
   ListOffsets: (request, { services, principal }) =>
     services.fetch.offsets(principal, request).at(request.at),
   StableOffset: (request, { services, principal }) =>
@@ -72,7 +73,7 @@ const HANDLERS: Handlers = {
     isStaged: await services.transactions.stageAll(
       principal,
       claimOf(request.claim, reservation),
-      request,
+      withCurrentOffsets(services.node, request),
     ),
   }),
   CommitTransaction: (claim, { services, principal, reservation }) =>
@@ -116,11 +117,12 @@ const HANDLERS: Handlers = {
   }),
 
   JoinGroup: (request, { services, principal }) => services.members.join(principal, request),
-  Heartbeat: (request, { services, principal }) => services.members.heartbeat(principal, request),
+  Heartbeat: (request, { services, principal }) =>
+    services.members.heartbeat(principal, withCurrentOffsets(services.node, request)),
   LeaveGroup: ({ group, memberId }, { services, principal }) =>
     services.members.leave(principal, group, memberId),
   CommitPositions: (request, { services, principal }) =>
-    services.members.commit(principal, request),
+    services.members.commit(principal, withCurrentOffsets(services.node, request)),
   FetchPositions: (request, { services, principal }) => services.groups.offsets(principal, request),
   ListGroups: (_, { services, principal }) => services.groups.list(principal),
   DescribeGroup: ({ group }, { services, principal }) => services.groups.describe(principal, group),
