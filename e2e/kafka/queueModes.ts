@@ -26,7 +26,7 @@ interface Jobs {
 }
 
 function orderedJobs(nowMs: number): Jobs {
-  const valuesOf = (key: string): string[] => Array.from({ length: 20 }, (_, at) => key + at);
+  const valuesOf = (key: string): string[] => Array.from({ length: 20 }, (_, at) => `${key}${at}`);
   const records = KEYS.flatMap((key) =>
     valuesOf(key).map((value) => ({ key, value: GOOD + value })),
   );
