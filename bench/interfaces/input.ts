@@ -11,7 +11,9 @@ export interface InputRecord {
   readonly headers: readonly { readonly key: string; readonly value: string }[];
 }
 
-/** Values have 150 bytes to 10 KB, and a key has five records on average. Every run gets the same. */
+/**
+ * Values have 150 bytes to 10 KB, and a key has five records on average. Every run gets the same.
+ */
 export function createRecords(count: number): InputRecord[] {
   const random = new SeededRandom(count);
   const below = (limit: number): number => between(random, 0, Math.ceil(limit) - 1);

@@ -1,4 +1,7 @@
-/** Runs the Kubernetes commands of docs/getting-started.md, then tries the cluster without its Secret. */
+/**
+ * Runs the Kubernetes commands of docs/getting-started.md, then tries the cluster without its
+ * Secret.
+ */
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import fs from 'node:fs';
 import path from 'node:path';

@@ -1,4 +1,7 @@
-/** The engine's ways to write and read, scaled down so that the few small records of a run take them. */
+/**
+ * The engine's ways to write and read, scaled down so that the few small records of a run take
+ * them.
+ */
 import { KIB } from '../../base/units.ts';
 import type { WalrusNodeOptions } from '../start/nodeOptions.ts';
 import type { ErasureTiming } from '../storage/erasure/eraser.ts';

@@ -1,6 +1,7 @@
 /**
  * Verifies and unpacks old records in a worker thread, which starts with the first read of a
- * backlog. Buffers are moved there and back, not copied. It never touches a disk, so it cannot hang.
+ * backlog. Buffers are moved there and back, not copied. It never touches a disk, so it cannot
+ * hang.
  */
 import path from 'node:path';
 import { Worker } from 'node:worker_threads';

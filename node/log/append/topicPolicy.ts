@@ -138,7 +138,9 @@ function waitingRule({ parts }: ServerContext, topic: string): RecordRule | null
   };
 }
 
-/** Q8: clients hash keys differently, and a cancellation in another partition would miss its job. */
+/**
+ * Q8: clients hash keys differently, and a cancellation in another partition would miss its job.
+ */
 function partitionRule({ parts }: ServerContext, destination: Destination): RecordRule | null {
   const { topic, partition, isDeadLetter } = destination;
   const { state } = parts.metadata;

@@ -132,7 +132,9 @@ export class DeviceReads {
     return this.canInterrupt && !this.#isWalkCached;
   }
 
-  /** Whether a client's read is being attempted. Prepared reads never give way, so only it has them. */
+  /**
+   * Whether a client's read is being attempted. Prepared reads never give way, so only it has them.
+   */
   get isClientAttempt(): boolean {
     return this.canInterrupt && this.#reader === 'client';
   }

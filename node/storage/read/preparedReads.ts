@@ -3,8 +3,8 @@
  * copies the frames into a buffer, another thread verifies and unpacks them, and the fetch that
  * starts over takes that buffer into its response.
  *
- * - Only verified batches come out. A frame names its block's epoch, its position and its offset, so
- *   a block that was reused or erased meanwhile yields none.
+ * - Only verified batches come out. A frame names its block's epoch, its position and its offset,
+ * so a block that was reused or erased meanwhile yields none.
  * - A result belongs to one log. Its reader has checked the metadata and the replica again.
  * - This reports no damage, and tries a place only once. After a failure, or if the response was
  *   discarded, the ordinary read decides (replicaReader.ts). So does one that finds no space here.

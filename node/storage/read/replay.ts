@@ -1,7 +1,7 @@
 /**
- * Reads records that are no longer in a log's memory, and gets the next ones under way. A large read
- * for a response is prepared by threads (preparedReads.ts). Any other runs here, once its pages are
- * loaded (deviceReads.ts).
+ * Reads records that are no longer in a log's memory, and gets the next ones under way. A large
+ * read for a response is prepared by threads (preparedReads.ts). Any other runs here, once its
+ * pages are loaded (deviceReads.ts).
  */
 import type { BufferSource } from '../../../base/binary/bufferPool.ts';
 import { ResponseBuffers } from '../../../base/binary/responseBuffers.ts';
