@@ -4,7 +4,7 @@
  * starts over takes that buffer into its response.
  *
  * - Only verified batches come out. A frame names its block's epoch, its position and its offset,
- * so a block that was reused or erased meanwhile yields none.
+ *   so a block that was reused or erased meanwhile yields none.
  * - A result belongs to one log. Its reader has checked the metadata and the replica again.
  * - This reports no damage, and tries a place only once. After a failure, or if the response was
  *   discarded, the ordinary read decides (replicaReader.ts). So does one that finds no space here.
