@@ -148,7 +148,7 @@ export const JOB_BUGS: readonly PlantedBug[] = [
     focus: 'troubledSchedule',
     seeds: 20,
     changes: [
-      { file: 'node/state/queueModes.ts', find: "=== 'scheduled')", replace: "=== 'ordered')" },
+      { file: 'node/state/queueModes.ts', find: "=== 'scheduled')\n", replace: "=== 'ordered')\n" },
     ],
   },
 ];
