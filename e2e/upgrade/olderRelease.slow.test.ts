@@ -156,10 +156,12 @@ if (TESTED.includes(LAST_OLDER)) {
       await runOlder(leader!, 'topic', 'create', 'missed', '--replication-factor', '1');
       await leader!.kill();
       cluster.startNode(other, { command: previous });
+      await waitFor('it hands over', WHOLE_MS_MAX, () =>
+        follower.readLog().includes('handing the metadata leadership'),
+      );
       await waitFor('the other one serves', WHOLE_MS_MAX, () => other.isReady());
       const upgrade = await fetch(`http://${other.httpAddress}/admin/v1/upgrade`);
       expect(await upgrade.json()).toMatchObject({ featureLevel: 8 });
-      expect(follower.readLog()).toContain('handing the metadata leadership');
       cluster.startNode(leader!, { command: previous });
 
       await waitFor('it is final', WHOLE_MS_MAX, async () => (await finishUpgrade(cluster)) === 9);

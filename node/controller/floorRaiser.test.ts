@@ -32,6 +32,7 @@ async function lead(others: readonly Voter[], loggedLevel = 8): Promise<unknown[
       asLeader: () => (command: Command) => Promise.resolve(cluster.ok(command)),
     },
     raft: {
+      heardAddressOf: () => null,
       status: () => ({ id: '1', configuration: { voters }, progress }),
       transferLeadership: (id: string) => Promise.resolve(successors.push(id)),
     },

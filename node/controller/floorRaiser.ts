@@ -79,7 +79,9 @@ export class FloorRaiser {
     const others = configuration.voters.filter(({ id }) => id !== self);
     await Promise.all(
       others.map(async ({ id, address }) => {
-        const facts = await orNull(rpc.call(address, NODE_FACTS, null, POLL_TIMEOUT_MS));
+        // The configuration learns of new addresses only above the floor.
+        const current = raft.heardAddressOf(id) ?? address;
+        const facts = await orNull(rpc.call(current, NODE_FACTS, null, POLL_TIMEOUT_MS));
         if (facts === null) return;
         if (facts.featureLevelMax > FEATURE_LEVEL_MIN) currentCount += 1;
         else previous.add(id);
