@@ -81,6 +81,9 @@ async function main(folder: string): Promise<void> {
       await reader.run('npx --no-install walrus docs docs/install.md#libraries'),
       /^## Libraries\n/,
     );
+  // One example adds an ACL, which needs access control. The other cluster has the defaults.
+  user.export('WALRUS_ACCESS_CONTROL', 'log');
+  user.export('WALRUS_SUPER_USERS', 'admin');
   await step(
     'the main job, installed from the file, with the oldest Node.js',
     doMainJob(user, async (_, address) => {
