@@ -251,7 +251,7 @@ test.each(['under way', 'ready'])(
   },
 );
 
-test('while the disk hangs, replays wait within their memory, and others go on', async () => {
+test('while the disk hangs, replays wait within their memory, and other reads continue', async () => {
   const backlog = new Backlog(1);
   const ids = Array.from({ length: 24 }, (_, at) => at + 2);
   for (const id of ids) backlog.write(id, 25);
