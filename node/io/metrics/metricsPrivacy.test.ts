@@ -1,8 +1,10 @@
+import { execFileSync } from 'node:child_process';
 import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { afterAll, expect, test } from '@jest/globals';
 import { Gauge, Registry } from 'prom-client';
+import { readAdminTokens } from '../../../client/io/adminToken.ts';
 import { deriveMetricsToken } from '../../../client/io/metricsToken.ts';
 import { NAMING_LABELS, createMetricsFilter } from './metricsPrivacy.ts';
 
@@ -62,6 +64,20 @@ test("the manual's command derives the same token", () => {
   expect(deriveMetricsToken('present')).toBe(
     '165f2b767be284b67c37ef87c7247a843535d7bc2fc4a59b8e1480dadb72f46d',
   );
+});
+
+test.each([
+  ['a plain file', Buffer.from('present\n')],
+  ['CRLF line ends', Buffer.from('# rotated\r\n\r\npresent\r\nnext\r\n')],
+  ['spaces', Buffer.from('  # rotated\n \n present ')],
+  ['a byte-order mark', Buffer.from('\ufeffpresent\n')],
+  ['UTF-16', Buffer.from('\ufeffpresent\r\n', 'utf16le')],
+])("the manual's command reads the same token as a node from %s", (_, content) => {
+  const file = path.join(folder, 'admin-token');
+  fs.writeFileSync(file, content);
+  const command = /^token=.*/m.exec(fs.readFileSync('docs/monitoring.md', 'utf8'))?.[0] ?? '';
+  const printed = execFileSync('sh', ['-c', `${command}; printf %s "$token"`], { cwd: folder });
+  expect([printed.toString(), readAdminTokens(file)[0]]).toEqual(['present', 'present']);
 });
 
 test('every label of a node is either hidden or known to name nothing of a user', () => {
