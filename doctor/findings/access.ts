@@ -30,8 +30,8 @@ export const anonymousAllowed: Check = ({ anonymousAcls = 0 }) =>
     : [
         {
           severity: 'notice',
-          what: `Clients without credentials are allowed access by ${counted(anonymousAcls, 'ACL')}`,
-          why: "The upgrade to 0.10.0 copies each ACL that allows '*' to the user anonymous, and removing the original leaves its copy. It applies on every listener that does not require authentication",
+          what: `The user anonymous is allowed access by ${counted(anonymousAcls, 'ACL')}`,
+          why: "The upgrade to 0.10.0 copies each ACL that allows '*' to the user anonymous, and removing the original leaves its copy. It applies to clients without credentials, on every listener that does not require authentication",
           command:
             'walrus acl list anonymous   # if that is not intended: walrus acl remove anonymous ...',
         },

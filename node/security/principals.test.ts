@@ -90,9 +90,9 @@ test('doctor names the ACLs that allow anonymous clients something', async () =>
     return JSON.stringify(await node.ok('GET /cluster', {}, basic('root')));
   };
   await add(acl('*'), acl('anonymous', 'deny'));
-  expect(await health()).not.toContain('without credentials are allowed');
+  expect(await health()).not.toContain('anonymous is allowed');
   await add(acl('anonymous'));
-  expect(await health()).toContain('without credentials are allowed access by 1 ACL');
+  expect(await health()).toContain('anonymous is allowed access by 1 ACL');
 });
 
 test('a user who is really called User:dan keeps getting ACLs', async () => {
