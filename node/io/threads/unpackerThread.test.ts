@@ -54,3 +54,13 @@ test('a thread that fails loses its jobs, and the caller unpacks the later ones'
   expect([isBatch(await thread.unpack(newJob())), levels]).toEqual([true, ['error']]);
   await thread.close();
 }, 30_000);
+
+test('the caller unpacks if no thread can be created, and that is tried once', async () => {
+  const levels: string[] = [];
+  const logger: Logger = { ...SILENT, log: (level) => void levels.push(level) };
+  // The constructor of a Worker throws for this URL, as it does at the limit of threads.
+  const thread = new UnpackerThread(logger, new URL('unknown:worker'));
+  const results = [await thread.unpack(newJob()), await thread.unpack(newJob())];
+  expect([results.map(isBatch), levels]).toEqual([[true, true], ['error']]);
+  await thread.close();
+});

@@ -5,6 +5,7 @@
  */
 import path from 'node:path';
 import { Worker } from 'node:worker_threads';
+import { messageOf } from '../../../base/errors.ts';
 import type { Logger } from '../../../base/system/log.ts';
 import { unpackSlices } from '../../storage/read/batchUnpacker.ts';
 import type { UnpackJob, Unpacked, Unpacker } from '../../storage/read/batchUnpacker.ts';
@@ -20,7 +21,7 @@ export class UnpackerThread implements Unpacker {
   #worker: Worker | null = null;
   /** While the thread starts, and after it has ended, the caller's thread unpacks. */
   #isRunning = false;
-  #isClosed = false;
+  #mayStart = true;
 
   /** @param file - The thread's code. The npm package runs compiled files. */
   constructor(
@@ -32,18 +33,32 @@ export class UnpackerThread implements Unpacker {
   }
 
   unpack(job: UnpackJob): Promise<Unpacked | null> {
-    if (!this.#isClosed) this.#worker ??= this.#start();
+    if (this.#mayStart) this.#start();
     if (!this.#isRunning) return Promise.resolve(unpackSlices(job));
     this.#worker?.postMessage(job, [job.buffer.buffer]);
     return new Promise((resolve) => this.#waiters.push(resolve));
   }
 
   async close(): Promise<void> {
-    this.#isClosed = true;
+    this.#mayStart = false;
     await this.#worker?.terminate();
   }
 
-  #start(): Worker {
+  #start(): void {
+    this.#mayStart = false;
+    try {
+      this.#worker = this.#createWorker();
+    } catch (error) {
+      this.#logFailure(error); // at the limit of threads, the constructor throws
+    }
+  }
+
+  #logFailure(error: unknown): void {
+    const message = 'the thread that verifies old records has failed: the event loop does that';
+    this.#logger.log('error', message, { reason: messageOf(error) });
+  }
+
+  #createWorker(): Worker {
     return new Worker(this.#file, {
       ...withoutPreloads(),
       resourceLimits: { maxYoungGenerationSizeMb: YOUNG_HEAP_MIB },
@@ -52,10 +67,7 @@ export class UnpackerThread implements Unpacker {
         if (reply === 'started') this.#isRunning = true;
         else this.#waiters.shift()?.(reply);
       })
-      .on('error', ({ message: reason }: Error) => {
-        const message = 'the thread that verifies old records has failed: the event loop does that';
-        this.#logger.log('error', message, { reason });
-      })
+      .on('error', (error) => this.#logFailure(error))
       .on('exit', () => {
         this.#isRunning = false;
         for (const waiter of this.#waiters.splice(0)) waiter(null);
