@@ -310,3 +310,16 @@ test('background readers leave the memory and the queue of prepared reads to cli
   buffers.release();
   expect(backlog.pool.lentBytes).toBe(0);
 });
+
+test('a reader that never waits, and returns after its result has expired, still advances', async () => {
+  const backlog = new Backlog(100);
+  let at = 0;
+  // A fetch does not wait for the disk if its other partitions have enough to return.
+  for (let count = 0; count < 20 && at < 100; count += 1) {
+    const result = backlog.attempt(at);
+    if (!(result instanceof Loading)) at = result;
+    await settle();
+    backlog.world.clock.advance(PREPARED_MS_MAX + 1000);
+  }
+  expect(at).toBe(100);
+});

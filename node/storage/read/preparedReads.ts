@@ -199,7 +199,11 @@ export class PreparedReads {
       bytes: unpacked.buffer.subarray(0, unpacked.length),
       nextOffset: unpacked.nextOffset,
       end: { blockIndex, position: unpacked.position },
-      expiry: this.#clock.setTimer(PREPARED_MS_MAX, () => this.#remove(read, unpacked.buffer)),
+      expiry: this.#clock.setTimer(PREPARED_MS_MAX, () => {
+        // Otherwise, a slow reader that does not wait for the disk would never find a result.
+        this.skip(read.log, read.from);
+        this.#remove(read, unpacked.buffer);
+      }),
     };
   }
 
