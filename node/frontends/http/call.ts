@@ -17,7 +17,7 @@ import { Body, HTTP_IDLE_MS_MAX, Reply } from './message.ts';
 
 /** A request whose body takes longer counts as waiting. */
 const SLOW_BODY_MS = 1000;
-/** The longest wait for a permit to read. */
+/** The longest wait for a permit. */
 const PERMIT_MS_MAX = 30_000;
 /** About the size of a response with records. */
 const PAGE_BYTES = MIB;
@@ -135,6 +135,20 @@ export class Call {
     } finally {
       // By the next turn, the response counts against the memory.
       this.services.context.clock.defer(() => held.forEach((each) => each.release()));
+    }
+  }
+
+  /**
+   * Runs work once this node's earlier requests with the same key have finished theirs.
+   * @throws {WalrusError} OVERLOADED, CONNECTION_FAILED
+   */
+  async runExclusively<Result>(key: string, work: () => Promise<Result>): Promise<Result> {
+    const held: Permit[] = [];
+    try {
+      await this.#acquire(this.#capacity.exclusive.request(key), held);
+      return await work();
+    } finally {
+      for (const permit of held) permit.release();
     }
   }
 

@@ -22,6 +22,7 @@ export class Capacity {
   readonly memory: NodeMemory;
   readonly reads = new KeyedSemaphore(READ_COUNT_MAX);
   readonly topicReads = new KeyedSemaphore(TOPIC_READ_COUNT_MAX);
+  readonly exclusive = new KeyedSemaphore(1);
   readonly #connectionCountMax: number;
   readonly #counts = { records: 0, waiting: 0, stream: 0, other: 0 };
 

@@ -104,6 +104,13 @@ test('the listed dead letters are redriven once, to their own queue', async () =
   ]).toMatchObject([[{ value: 'job 0' }, { value: 'job 1' }], [], { letters: [{ offset: 2 }] }]);
 });
 
+test('two redrives at once, as after a double click, take each letter once', async () => {
+  const [http, , { cursor }] = await withLetters();
+  const clicks = [1, 2].map(() => http.open('POST /queues/q/dead-letters', { cursor }));
+  await http.wait(Promise.all(clicks.map(({ ended }) => ended.promise)));
+  expect(clicks.map(({ result }) => result)).toEqual([{ redriven: 2 }, { redriven: 0 }]);
+});
+
 test('a dead letter whose record is gone stays listed', async () => {
   const [http, , { cursor }] = await withLetters();
   await http.ok('DELETE /topics/orders');

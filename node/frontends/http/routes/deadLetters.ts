@@ -68,18 +68,26 @@ export const DEAD_LETTER_ROUTES = {
     params: { queue: GROUP_NAME },
     body: object({ cursor: about(string, 'From their list. Later letters stay.') }),
     response: object({ redriven: count }),
-    async handle(call, { queue }, { cursor }) {
-      let redriven = 0;
-      for (let pages = 0; pages < PAGE_COUNT_MAX; pages += 1) {
-        const unhandled = await readUnhandled(call, queue, cursor);
-        await redrive(call, queue, unhandled);
-        redriven += unhandled.letters.length;
-        if (unhandled.page.remaining === 0) break;
-      }
-      return { redriven };
-    },
+    // Letters count as handled only after their requeue, so a concurrent redrive would repeat it.
+    handle: (call, { queue }, { cursor }) =>
+      call.runExclusively(redriveGroupOf(queue), () => redriveListed(call, queue, cursor)),
   }),
 };
+
+async function redriveListed(
+  call: Call,
+  queue: string,
+  cursor: string,
+): Promise<{ redriven: number }> {
+  let redriven = 0;
+  for (let pages = 0; pages < PAGE_COUNT_MAX; pages += 1) {
+    const unhandled = await readUnhandled(call, queue, cursor);
+    await redrive(call, queue, unhandled);
+    redriven += unhandled.letters.length;
+    if (unhandled.page.remaining === 0) break;
+  }
+  return { redriven };
+}
 
 function headerOf({ headers }: HttpRecord, name: string): string {
   const value = headers.findLast(({ key }) => key === name)?.value ?? '';
