@@ -315,10 +315,10 @@ export class Assignment {
   async #start(added: MemberPartitions): Promise<void> {
     const found: [NewCursor, committed: Offset | undefined][] = [];
     try {
-      for (const { topic, partition, offset: known } of await this.#positionsOf(added)) {
+      for (const { topic, topicId, partition, offset: known } of await this.#positionsOf(added)) {
         const first =
           known === undefined ? await this.#firstOf({ topic, partition }) : { start: known };
-        found.push([{ topic, partition, isNamed: false, ...first }, known]);
+        found.push([{ topic, topicId, partition, isNamed: false, ...first }, known]);
       }
     } finally {
       // A partition that is unavailable does not hold back those before it.

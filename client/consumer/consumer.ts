@@ -319,10 +319,11 @@ export class Consumer<Value = Buffer, Key = Buffer> {
     const from = committed?.size === partitions.length ? EARLIEST : await this.#findFrom();
     for (const partition of partitions) {
       const known = committed?.get(partition); // it takes precedence over the option `from`
-      const start = known ?? (await this.#offsetAt(partition, from));
+      const start = known?.offset ?? (await this.#offsetAt(partition, from));
       const isNamed = known === undefined && from.type === 'offset';
       const mustCommitStart = known === undefined && from.type !== 'earliest';
-      this.#reading.add({ topic, partition, start, isNamed, mustCommitStart });
+      const place = { topic, topicId: known?.topicId, partition };
+      this.#reading.add({ ...place, start, isNamed, mustCommitStart });
     }
     await this.#commitStarts();
   }
@@ -357,9 +358,9 @@ export class Consumer<Value = Buffer, Key = Buffer> {
       const committed = await this.#group?.fetch(added, this.#context.world.clock);
       for (const partition of added) {
         const known = committed?.get(partition);
-        const start = known ?? (await this.#offsetAt(partition, EARLIEST));
+        const start = known?.offset ?? (await this.#offsetAt(partition, EARLIEST));
         if (this.#isClosed) return;
-        this.#reading.add({ topic, partition, start, isNamed: false });
+        this.#reading.add({ topic, topicId: known?.topicId, partition, start, isNamed: false });
       }
     } catch (error) {
       if (!isWalrusError(error)) throw error;

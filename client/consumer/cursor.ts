@@ -7,6 +7,8 @@ export interface NewCursor {
   readonly topic: string;
   readonly partition: number;
   readonly start: Offset;
+  /** Of the topic that `start` belongs to, if that is known. */
+  readonly topicId?: number | undefined;
   /** Whether the program has named this offset. */
   readonly isNamed: boolean;
   /** Whether the group would start elsewhere next time, unless this start is committed. */

@@ -9,9 +9,9 @@
 import { sleep } from '../../base/system/clock.ts';
 import type { Clock } from '../../base/system/clock.ts';
 import type { WalrusError } from '../../base/errors.ts';
-import type { Offset } from '../../base/units.ts';
 import { APIS } from '../../protocol/client/apis.ts';
 import type { NewOffset } from '../../protocol/client/commitPositions.ts';
+import type { FetchedOffset } from '../../protocol/client/fetchPositions.ts';
 import type { ConnectionPool } from '../net/pool.ts';
 import { committedOffsets, isStaged } from './lookups.ts';
 
@@ -39,7 +39,7 @@ export class CommittedOffsets {
   /**
    * The committed offsets of partitions. With a clock, waits for open transactions that have any.
    */
-  async fetch(wanted: readonly number[], clock?: Clock): Promise<Map<number, Offset>> {
+  async fetch(wanted: readonly number[], clock?: Clock): Promise<Map<number, FetchedOffset>> {
     const { pool, group, topic, timeoutMs } = this.#options;
     const partitions = wanted.map((partition) => ({ topic, partition }));
     const request = { group, partitions };
@@ -54,11 +54,8 @@ export class CommittedOffsets {
       }
     }
     this.#knownAt = answer.metadataEpoch;
-    const found = new Map<number, Offset>();
-    for (const { partition, offset } of answer.offsets) {
-      if (offset !== undefined) found.set(partition, offset);
-    }
-    return found;
+    const found = answer.offsets.filter(({ offset }) => offset !== undefined);
+    return new Map(found.map((each) => [each.partition, each]));
   }
 
   /** Saves offsets for the group, whatever others have committed in the meantime. */

@@ -7,7 +7,7 @@ import type { TopicPartition } from '../../protocol/client/fetchPositions.ts';
 export interface ReadPartition {
   readonly topic: string;
   readonly partition: number;
-  /** Of the topic whose records were fetched, so that no new one of its name takes its place. */
+  /** Of the topic that the offsets belong to, so that no new one of its name takes its place. */
   topicId?: number | undefined;
   /** The next record to fetch. */
   fetchOffset: Offset;
@@ -33,7 +33,7 @@ export function readPartition({
   start,
   nowMs,
   ...place
-}: Pick<ReadPartition, 'topic' | 'partition' | 'isNamed'> & {
+}: Pick<ReadPartition, 'topic' | 'topicId' | 'partition' | 'isNamed'> & {
   readonly start: Offset;
   readonly nowMs: number;
 }): ReadPartition {

@@ -174,8 +174,8 @@ export class Reading {
       const { settled: start, mustCommitStart } = cursor;
       cursor.position = start; // so that a loop has nothing left to put back
       this.remove(cursor);
-      const { read } = this.add({ topic, partition, start, mustCommitStart, isNamed: false });
-      Object.assign(read, { end, topicId });
+      const place = { topic, topicId, partition };
+      this.add({ ...place, start, mustCommitStart, isNamed: false }).read.end = end;
     }
     this.#options.onRewound?.();
     this.ahead.changed();

@@ -1,5 +1,6 @@
 /** Readers whose topic is deleted, and created again under the same name. */
 import { afterEach, beforeAll, expect, test } from '@jest/globals';
+import { sleep } from '../../base/system/clock.ts';
 import { JobCluster } from '../../node/testing/jobCluster.ts';
 import type { Client } from '../client.ts';
 
@@ -65,3 +66,27 @@ test.each(KINDS.flatMap((kind) => [[kind, 'commit'] as const, [kind, 'transactio
     expect(world.metadata.groups.get(topic)?.get(topic)).toBeUndefined();
   },
 );
+
+test.each(KINDS)("a %s that has read nothing does not use its group's old offset", async (kind) => {
+  const topic = `unread-${kind}`;
+  const read = async (): Promise<void> => {
+    await fill(topic, 'old', RECORD_COUNT);
+    const first = await READERS.consumer(world.newClient(), topic, false);
+    await first.commit([{ partition: 0, offset: 30 }]);
+    await first.close();
+    const client = world.newClient();
+    const reader = await (kind === 'consumer'
+      ? READERS.consumer(client, topic)
+      : client.subscribe({ topics: [topic], group: topic, onAssigned: (_, own) => own.pause() }));
+    reader.pause();
+    const next = reader[Symbol.asyncIterator]().next();
+    await sleep(world.clock, 10_000); // a subscription joins its group
+    await recreate(topic);
+    reader.resume();
+    await next.finally(() => reader.close());
+  };
+  await expect(world.wait(read())).rejects.toMatchObject({
+    code: expect.stringMatching(/^(TOPIC|PARTITION)_NOT_FOUND$/),
+  });
+  expect(world.metadata.groups.get(topic)?.get(topic)).toBeUndefined();
+});

@@ -1,5 +1,5 @@
 /** FetchPositions: where a group continues to read. */
-import { list, omissible, optional, struct, u64 } from '../../base/binary/fields.ts';
+import { added, list, omissible, optional, struct, u64 } from '../../base/binary/fields.ts';
 import type { ValueOf } from '../../base/binary/fields.ts';
 import { GROUP_NAME, OFFSET, PARTITION_NAME, apiOf } from './codec.ts';
 
@@ -17,6 +17,8 @@ const FETCHED_OFFSET = struct({
   ...PARTITION_NAME,
   /** The next record to read; undefined when the group has never committed one here. */
   offset: optional(OFFSET),
+  /** Of the topic that the offset belongs to, if there is an offset. */
+  topicId: added(2, u64),
 });
 export type FetchedOffset = ValueOf<typeof FETCHED_OFFSET>;
 
@@ -27,10 +29,13 @@ const RESPONSE = struct({
 });
 export type FetchPositionsResponse = ValueOf<typeof RESPONSE>;
 
-export const fetchPositions = apiOf({
-  apiKey: 10,
-  name: 'FetchPositions',
-  versions: { min: 1, max: 1 },
-  request: REQUEST,
-  response: RESPONSE,
-});
+export const fetchPositions = {
+  ...apiOf({
+    apiKey: 10,
+    name: 'FetchPositions',
+    versions: { min: 1, max: 2 },
+    request: REQUEST,
+    response: RESPONSE,
+  }),
+  downgrades: true,
+};

@@ -14,7 +14,7 @@ import type { CursorRecord } from '../../coordinators/cursors/cursorRecord.ts';
 import type { Principal } from '../../security/principal.ts';
 import type { Services } from '../../services/services.ts';
 import { serveRegistryRequest } from '../registry/registryApi.ts';
-import { withCurrentOffsets, withTopicIds } from './recreatedTopics.ts';
+import { withCurrentOffsets, withOffsetTopicIds, withTopicIds } from './recreatedTopics.ts';
 
 /**
  * A response, and the record of a shared cursor in it, which is settled once the response is
@@ -123,7 +123,8 @@ const HANDLERS: Handlers = {
     services.members.leave(principal, group, memberId),
   CommitPositions: (request, { services, principal }) =>
     services.members.commit(principal, withCurrentOffsets(services.node, request)),
-  FetchPositions: (request, { services, principal }) => services.groups.offsets(principal, request),
+  FetchPositions: async (request, { services, principal }) =>
+    withOffsetTopicIds(services.node, await services.groups.offsets(principal, request)),
   ListGroups: (_, { services, principal }) => services.groups.list(principal),
   DescribeGroup: ({ group }, { services, principal }) => services.groups.describe(principal, group),
   ListConsumers: (request, { services, principal }) =>

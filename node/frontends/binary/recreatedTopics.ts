@@ -1,10 +1,12 @@
 /**
- * Keeps a reader's offsets in a deleted topic away from a new topic of the same name. A fetch names
- * the topics that it has read by their ids, which only rise, and a commit repeats those.
+ * Keeps a reader's offsets in a deleted topic away from a new topic of the same name. A fetch of
+ * records or of committed offsets names their topics by their ids, which only rise, and a commit
+ * repeats those.
  */
 import { WalrusError } from '../../../base/errors.ts';
 import type { NewOffset } from '../../../protocol/client/commitPositions.ts';
 import type { FetchRequest, FetchResponse } from '../../../protocol/client/fetch.ts';
+import type { FetchPositionsResponse } from '../../../protocol/client/fetchPositions.ts';
 import type { NodeInfo } from '../../services/nodeInfo.ts';
 
 /** Runs a fetch, and adds the id of each partition's topic. */
@@ -27,6 +29,17 @@ export async function withTopicIds(
     ),
     topicIds,
   };
+}
+
+/** Adds the id of each committed offset's topic. */
+export function withOffsetTopicIds(
+  node: NodeInfo,
+  response: FetchPositionsResponse,
+): FetchPositionsResponse {
+  const offsets = response.offsets.map((each) =>
+    each.offset === undefined ? each : { ...each, topicId: node.topicIdOf(each.topic) },
+  );
+  return { ...response, offsets };
 }
 
 /** Drops the offsets of replaced topics, as their deletion would have after an earlier commit. */
