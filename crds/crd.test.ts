@@ -64,7 +64,10 @@ describe('the CustomResourceDefinitions', () => {
   });
 
   test("are not in the operator's manifest, whose deletion would delete every cluster", () => {
-    const made = fs.readFileSync(path.join(ROOT, 'helm', 'walrus-operator.yaml'), 'utf8');
+    const made = fs.readFileSync(
+      path.join(ROOT, 'helm', 'walrus-operator-without-crds.yaml'),
+      'utf8',
+    );
     const kinds = parseAllDocuments(made).map((each) => each.get('kind'));
     expect(kinds).toContain('Deployment');
     expect(kinds).not.toContain('CustomResourceDefinition');

@@ -17,7 +17,7 @@ const IMAGE = `--set=image.repository=${PLACEHOLDER_REPOSITORY}`;
  * without Helm.
  */
 const GOLDEN: readonly (readonly [file: string, values: readonly string[]])[] = [
-  ['walrus-operator.yaml', []],
+  ['walrus-operator-without-crds.yaml', []],
   [
     'golden/one-namespace.yaml',
     ['--set=operator.watchNamespace=sea', '--set=cluster.enabled=true'],

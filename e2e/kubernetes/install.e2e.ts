@@ -7,7 +7,7 @@ import { ROOT } from '../kube/root.ts';
 import { TestedCluster, WHOLE } from './testedCluster.ts';
 import type { Pod } from './testedCluster.ts';
 
-const OPERATOR = path.join(ROOT, 'helm', 'walrus-operator.yaml');
+const OPERATOR = path.join(ROOT, 'helm', 'walrus-operator-without-crds.yaml');
 const DEFINITIONS = path.join(ROOT, 'helm', 'walrus', 'crds');
 /** The image in the manifest, which a user replaces. */
 const PLACEHOLDER = `${PLACEHOLDER_REPOSITORY}:${SOFTWARE_VERSION}`;

@@ -35,7 +35,7 @@ function isForPeople(name = ''): boolean {
 }
 
 function granted(): ReadonlySet<string> {
-  const text = fs.readFileSync('helm/walrus-operator.yaml', 'utf8');
+  const text = fs.readFileSync('helm/walrus-operator-without-crds.yaml', 'utf8');
   const roles = parseAllDocuments(text)
     .map((document) => document.toJS() as Role | null)
     .filter((object) => object?.kind === 'ClusterRole' || object?.kind === 'Role')
@@ -129,9 +129,9 @@ describe('the roles of the chart', () => {
 });
 
 test('the roles for people are neither bound nor aggregated, and a team cannot edit grants', () => {
-  const objects = parseAllDocuments(fs.readFileSync('helm/walrus-operator.yaml', 'utf8')).flatMap(
-    (document) => (document.toJS() as Role | null) ?? [],
-  );
+  const objects = parseAllDocuments(
+    fs.readFileSync('helm/walrus-operator-without-crds.yaml', 'utf8'),
+  ).flatMap((document) => (document.toJS() as Role | null) ?? []);
   expect(objects.filter(({ roleRef }) => isForPeople(roleRef?.name))).toEqual([]);
   const [team, viewer] = objects.filter(({ metadata }) => isForPeople(metadata.name));
   expect(JSON.stringify([team?.metadata.labels, viewer?.metadata.labels])).not.toContain(

@@ -30,7 +30,7 @@ export function artifactsOf({ folder, version }: Release): Record<Artifact, stri
     image: path.join(folder, `walrus-image-${version}.tar`),
     chart: path.join(folder, `walrus-chart-${version}.tgz`),
     crds: path.join(folder, `walrus-crds-${version}.yaml`),
-    manifest: path.join(folder, `walrus-operator-${version}.yaml`),
+    manifest: path.join(folder, `walrus-operator-without-crds-${version}.yaml`),
     // No version: Prometheus configurations name this file.
     alerts: path.join(folder, 'walrus-alerts.yaml'),
     sbom: path.join(folder, `walrus-${version}.cdx.json`),

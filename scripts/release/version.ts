@@ -10,7 +10,7 @@ export const VERSION_COPIES: Readonly<Record<string, RegExp>> = {
   'base/version.ts': /(?<=SOFTWARE_VERSION = ')[^']+/g,
   Dockerfile: /(?<=image\.version=")[^"]+/g,
   'helm/walrus/Chart.yaml': /(?<=^(?:version|appVersion): ).+/gm,
-  'helm/walrus-operator.yaml': RENDERED,
+  'helm/walrus-operator-without-crds.yaml': RENDERED,
   'helm/golden/monitoring.yaml': RENDERED,
   'helm/golden/one-namespace.yaml': RENDERED,
 };
