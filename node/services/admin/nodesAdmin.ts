@@ -96,7 +96,7 @@ export class NodesAdmin {
     if (!metadata.isLeader) throw refusal('NoLeader', 'This node is not the metadata leader');
     const status = isToFinish ? await levels.finish() : levels.status();
     if (!isToFinish || status.featureLevel === status.featureLevelMax) return status;
-    throw refusal('NodesBehind', `Cannot finish the upgrade yet: it ${upgradeWaitText(status)}`);
+    throw refusal('NodesBehind', `Cannot finalize the upgrade yet: it ${upgradeWaitText(status)}`);
   }
 
   /** All of them are safe to retry. */
