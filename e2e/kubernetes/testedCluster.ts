@@ -77,7 +77,13 @@ interface Written {
   };
 }
 
-type LoadChoices = Pick<LoadOptions, 'insideNode' | 'replication'> & { readonly hosts?: number };
+export interface LoadChoices extends Partial<
+  Pick<LoadOptions, 'insideNode' | 'replication' | 'image'>
+> {
+  readonly hosts?: number;
+  /** That of another release has its own library, which `image` must then have too. */
+  readonly Load?: typeof VerifiedLoad;
+}
 
 type Spec = Readonly<Record<string, unknown>>;
 
@@ -386,13 +392,10 @@ export class TestedCluster {
   async underLoad(
     title: string,
     disturb: () => Promise<void>,
-    { hosts = 3, ...rest }: LoadChoices = {},
+    { hosts = 3, Load = VerifiedLoad, ...rest }: LoadChoices = {},
   ): Promise<LoadReport> {
     const { kube: cluster, namespace, name, image } = this;
-    const load = await VerifiedLoad.start(
-      { cluster, namespace, name, image, title, ...rest },
-      hosts,
-    );
+    const load = await Load.start({ cluster, namespace, name, image, title, ...rest }, hosts);
     try {
       await load.steady(STEADY_MS);
       await load.during(disturb);

@@ -6,10 +6,12 @@ import path from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { OLDEST_PEER_VERSION } from '../../base/cluster/oldestPeer.ts';
 import { removeDefinition } from '../kube/definition.ts';
+import type { VerifiedLoad } from '../load/verifiedLoad.ts';
 import { RELEASES, isKnown, unpack } from '../upgrade/released.ts';
 import type { Release } from '../upgrade/released.ts';
 import { loadReleasedImage } from './releasedImage.ts';
 import { CHART, TestedCluster, WHOLE } from './testedCluster.ts';
+import type { LoadChoices } from './testedCluster.ts';
 
 const TOO_OLD = '0.8.0';
 /** Longer than the operator's resync interval. */
@@ -37,6 +39,16 @@ async function install(version: Release, values: readonly string[]): Promise<voi
   await sea.helmInstall(values, { chart: path.join(folder, 'helm', 'walrus'), image });
 }
 
+/** This library rejects such old nodes, so the load uses that of the previous release. */
+async function importEarlierLoad(): Promise<LoadChoices> {
+  const commit = RELEASES[OLDEST_PEER_VERSION];
+  const folder = path.join(directory, 'load');
+  unpack(commit, folder);
+  const file = path.join(folder, 'e2e', 'load', 'verifiedLoad.ts');
+  const earlier = (await import(file)) as { VerifiedLoad: typeof VerifiedLoad };
+  return { Load: earlier.VerifiedLoad, image: await loadReleasedImage(sea.kube, commit) };
+}
+
 /** Changes with every write of an operator, apart from the cluster's status. */
 async function describeObjects(): Promise<string[]> {
   const columns = 'custom-columns=:kind,:metadata.name,:metadata.generation,:metadata.annotations';
@@ -57,7 +69,7 @@ testOfHistory(
     await sea.ready();
     await sea.becomes('FullyReplicated', 'AllReplicasComplete');
 
-    const report = await sea.underLoad('untouched', async () => {
+    const upgrade = async (): Promise<void> => {
       const apply = ['apply', '--server-side', '--force-conflicts', '-f'];
       await sea.kube.kubectl([...apply, path.join(CHART, 'crds')]);
       const pods = await sea.uids();
@@ -80,7 +92,8 @@ testOfHistory(
       await install(OLDEST_PEER_VERSION, ['--reset-then-reuse-values']);
       await sea.replaced(before);
       await sea.ready();
-    });
+    };
+    const report = await sea.underLoad('untouched', upgrade, await importEarlierLoad());
     expect(report).toMatchObject(WHOLE);
     expect(await sea.status()).toMatchObject({ version: OLDEST_PEER_VERSION });
   },
