@@ -441,12 +441,12 @@ describe('binary clients of a cluster', () => {
       details: { topic: 't', partition: 1, metadataEpoch: metadataEpoch + 1 },
     });
     const before = await at.wait(two!.call(APIS.FetchPositions, { group: 'h' }));
-    expect(before.offsets).toEqual(moved.offsets);
+    expect(before.offsets).toEqual(moved.offsets.map((each) => ({ ...each, topicId: 1 })));
     const nothing = two!.call(APIS.FetchPositions, { group: 'g' });
     await expect(at.wait(nothing)).rejects.toMatchObject({ code: 'GROUP_NOT_FOUND' });
     await at.wait(one!.call(APIS.CommitPositions, { group: 'g', offsets }));
     const found = await at.wait(two!.call(APIS.FetchPositions, { group: 'g' }));
-    expect(found.offsets).toEqual(offsets);
+    expect(found.offsets).toEqual(offsets.map((each) => ({ ...each, topicId: 1 })));
   });
 
   test('a fetch waits for records; one beyond the end is rejected with the range', async () => {
