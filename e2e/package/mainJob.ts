@@ -51,7 +51,8 @@ export async function startOperator(user: User): Promise<void> {
   };
   fs.writeFileSync(path.join(user.folder, 'kubeconfig.json'), JSON.stringify(config));
   user.export('KUBECONFIG', 'kubeconfig.json');
-  const operator = user.start('npx --no-install walrus operator --host 127.0.0.1 --port 0');
+  const flags = '--host 127.0.0.1 --port 0 --image-repository registry.example.com/walrus';
+  const operator = user.start(`npx --no-install walrus operator ${flags}`);
   try {
     const httpPort = await operator.says(/http port (\d+)/);
     assert.equal((await fetch(`http://127.0.0.1:${httpPort}/livez`)).status, 200);
