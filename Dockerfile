@@ -3,7 +3,7 @@
 # Its files are chosen in one place, scripts/image/files.ts, which `npm run image` also makes an archive from without an
 # engine: Node and the libraries it is linked to, packages for production, compiled JavaScript and the manual. It has no shell. It
 # writes nowhere but to /data, so that its root file system may be read-only.
-ARG NODE_IMAGE=node:24.20.0-bookworm-slim
+ARG NODE_IMAGE=node:26.15.1-bookworm-slim
 
 # Of the architecture that is built for: its Node and libraries are taken, and nothing of it is run.
 FROM ${NODE_IMAGE} AS base

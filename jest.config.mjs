@@ -29,9 +29,11 @@ export default {
   testPathIgnorePatterns: ['/node_modules/', '/dist/'],
   modulePathIgnorePatterns: ['<rootDir>/dist/'],
   // These have only ES modules.
-  transformIgnorePatterns: ['/node_modules/(?!jose/|oauth4webapi/|modern-tar/|@exodus/bytes/)'],
+  transformIgnorePatterns: [
+    '/node_modules/(?!fast-check/|jose/|oauth4webapi/|modern-tar/|@exodus/bytes/)',
+  ],
   transform: {
-    '\\.ts$|/node_modules/(jose|oauth4webapi|modern-tar|@exodus/bytes)/.+\\.js$': [
+    '\\.ts$|/node_modules/(fast-check|jose|oauth4webapi|modern-tar|@exodus/bytes)/.+\\.js$': [
       '@swc/jest',
       {
         jsc: { parser: { syntax: 'typescript' }, target: 'es2024' },

@@ -1,5 +1,5 @@
 /** Runs before each file of tests. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { SILENT } from './base/system/log.ts';
 import { testSeed } from './base/testing/seeds.ts';
 import { installNativeCrc32c } from './node/io/process/nativeCrc32c.ts';

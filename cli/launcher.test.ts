@@ -34,26 +34,26 @@ test('an installed package starts on the versions of Node.js that package.json n
   const { engines } = JSON.parse(manifest) as { engines: { node: string } };
   const oldest = engines.node.replace('>=', '');
   expect(startOn(oldest)).toBe('started\n');
-  expect(startOn('24.0.0')).toBe('started\n');
-  const [major = 0, minor = 0] = oldest.split('.').map(Number);
-  const older = `${major}.${minor - 1}.9`;
+  const major = Number.parseInt(oldest, 10);
+  expect(startOn(`${major + 2}.0.0`)).toBe('started\n');
+  const older = `${major - 1}.9.9`;
   expect(startOn(older)).toBe(
-    `walrus: Node.js ${major}.${minor} or newer is needed, and this is v${older}\n`,
+    `walrus: Node.js ${major} or newer is needed, and this is v${older}\n`,
   );
   expect(startOn('20.20.2')).toContain('or newer is needed, and this is v20.20.2\n');
 });
 
 test('a package without compiled code says how to get it', () => {
   fs.rmSync(path.join(folder, 'dist'), { recursive: true });
-  expect(startOn('24.0.0')).toContain('npm install --ignore-scripts=false');
+  expect(startOn('26.0.0')).toContain('npm install --ignore-scripts=false');
 });
 
 test('a checkout asks for npm install instead of a newer Node.js, and then uses what it brings', () => {
   fs.writeFileSync(path.join(folder, 'cli', 'main.ts'), 'console.log("from source")');
-  expect(startOn('22.19.0')).toBe(
+  expect(startOn('24.20.0')).toBe(
     'walrus: a checkout runs on its own pinned Node.js: run npm install first\n',
   );
   fs.mkdirSync(path.join(folder, 'node_modules', '.bin'), { recursive: true });
   fs.symlinkSync(process.execPath, path.join(folder, 'node_modules', '.bin', 'node'));
-  expect(startOn('22.19.0')).toBe('from source\n');
+  expect(startOn('24.20.0')).toBe('from source\n');
 });

@@ -17,15 +17,10 @@ const entry = isDevNode ? 'dev/nodeMain' : 'main';
 const source = path.join(root, 'cli', `${entry}.ts`);
 const isCheckout = existsSync(source);
 const main = isCheckout ? source : path.join(root, 'dist', 'cli', `${entry}.js`);
-/** Major and minor version; that of a package is also in package.json. */
-const NODE_MIN = isCheckout ? [24, 0] : [22, 19];
+/** As in `engines` of package.json. */
+const NODE_MAJOR_MIN = 26;
 const READ_MANY_BYTES = ['consume', 'bench'];
 const MOVE_MANY_BYTES = ['node', 'dev-node', ...READ_MANY_BYTES];
-
-function isOldNode() {
-  const [major, minor] = process.versions.node.split('.').map(Number);
-  return major < NODE_MIN[0] || (major === NODE_MIN[0] && minor < NODE_MIN[1]);
-}
 
 function fail(message) {
   process.stderr.write(`walrus: ${message}\n`);
@@ -44,7 +39,7 @@ function runNewer(newer) {
   });
 }
 
-if (isOldNode()) {
+if (Number.parseInt(process.versions.node, 10) < NODE_MAJOR_MIN) {
   const newer = path.join(
     root,
     'node_modules',
@@ -52,20 +47,14 @@ if (isOldNode()) {
   );
   if (isCheckout && existsSync(newer)) runNewer(newer);
   else if (isCheckout) fail('a checkout runs on its own pinned Node.js: run npm install first');
-  else fail(`Node.js ${NODE_MIN.join('.')} or newer is needed, and this is ${process.version}`);
+  else fail(`Node.js ${NODE_MAJOR_MIN} or newer is needed, and this is ${process.version}`);
 } else if (!existsSync(main)) {
   fail('its compiled code is missing; install it again with npm install --ignore-scripts=false');
 } else {
-  // Node 24 collects the garbage of the whole heap whenever buffers have taken another 64 MiB,
-  // which is several times a second under load (nodejs/node#61967). Newer versions of V8 have this
-  // option on.
-  if (MOVE_MANY_BYTES.includes(process.argv[2]) && process.versions.node.startsWith('24.'))
+  // V8 collects the garbage of the whole heap whenever buffers have taken another 64 MiB, which is
+  // several times a second under load (nodejs/node#61967). The V8 of Node.js 26 has this option off.
+  if (MOVE_MANY_BYTES.includes(process.argv[2]) && process.versions.node.startsWith('26.'))
     v8.setFlagsFromString('--external-memory-accounted-in-global-limit');
-  // V8 compacts and shrinks a heap that has had no full collection for 100 s, however busy it is.
-  // That stops a node for up to 150 ms, and all nodes at once if they have started together.
-  // Only the V8 of Node 24, which the image has, has this option.
-  if (process.argv[2] === 'node' && process.versions.node.startsWith('24.'))
-    v8.setFlagsFromString('--no-memory-reducer-favors-memory');
   // A reader's heap is small. After a full collection, V8 may set a limit that the next few
   // responses exceed, and then collects everything again and again. That halves the rate.
   if (READ_MANY_BYTES.includes(process.argv[2]))

@@ -17,10 +17,7 @@ export type { ErrorCode } from '../base/errors.ts';
 export type { Acl as Acl } from '../base/access/access.ts';
 export type { Acks } from '../protocol/client/produce.ts';
 export type { GroupMember } from '../protocol/client/describeGroup.ts';
-export type {
-  FetchedOffset as CommittedOffset,
-  TopicPartition,
-} from '../protocol/client/fetchPositions.ts';
+export type { CommittedOffset, TopicPartition } from '../protocol/client/fetchPositions.ts';
 export type { ConnectedClient, ConnectedClients } from '../protocol/client/listClients.ts';
 export type { ClientLoad, TopClients } from '../protocol/client/topClients.ts';
 export type { TopicConsumer } from '../protocol/client/listConsumers.ts';

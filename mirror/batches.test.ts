@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { concatBytes } from '../base/binary/bytes.ts';
 import {
   BATCH_FIELD,
@@ -99,7 +99,7 @@ function expectStorable({ batches, baseOffset, endOffset, epoch }: BatchRun): vo
   expect(next).toBe(endOffset);
 }
 
-test('any fetch, cut anywhere, gives the committed records of its whole batches', () => {
+test('any fetch, cut anywhere, gives the committed records of its whole batches', async () => {
   const property = fc.property(
     LOG,
     fc.tuple(fc.nat(), fc.nat(4), fc.nat(2500)),
@@ -134,7 +134,7 @@ test('any fetch, cut anywhere, gives the committed records of its whole batches'
       runs.forEach(expectStorable);
     },
   );
-  fc.assert(property, { numRuns: 300 });
+  await fc.assert(property, { numRuns: 300 });
 });
 
 test('ordinary batches are converted without a copy, up to the stable offset', () => {

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { selectionOf } from './selection.ts';
 
 test('exclusions win, and internal topics are never selected', () => {
@@ -11,11 +11,11 @@ test('exclusions win, and internal topics are never selected', () => {
   expect(selected).toEqual(['tmp-a', '_schemas']);
 });
 
-test('a pattern matches what its regular expression matches', () => {
+test('a pattern matches what its regular expression matches', async () => {
   const text = fc.string({ unit: fc.constantFrom('a', 'b', '*'), maxLength: 5 });
   const property = fc.property(text, text, (pattern, name) => {
     const expected = new RegExp(`^${pattern.replaceAll('*', '.*')}$`).test(name);
     expect(selectionOf({ groups: [pattern] }).hasGroup(name)).toBe(expected);
   });
-  fc.assert(property, { numRuns: 1000 });
+  await fc.assert(property, { numRuns: 1000 });
 });

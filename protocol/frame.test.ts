@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { BufferPool } from '../base/binary/bufferPool.ts';
 import { bytesEqual, concatBytes } from '../base/binary/bytes.ts';
 import { isWalrusError } from '../base/errors.ts';
@@ -44,11 +44,11 @@ function decode(chunks: readonly Uint8Array[], maxFrameBytes: number) {
 }
 
 describe('FrameDecoder', () => {
-  test('gives the same frames however the stream is cut', () => {
+  test('gives the same frames however the stream is cut', async () => {
     const contents = fc.array(
       fc.oneof(fc.uint8Array(), fc.uint8Array({ minLength: 300, maxLength: 2000 })),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(contents, fc.array(fc.nat(8000)), (frames, cuts) => {
         const bytes = concatBytes(frames.map(frame));
         const result = decode(cut(bytes, cuts), 2000);

@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { WalrusError } from '../base/errors.ts';
 import type { ErrorCode } from '../base/errors.ts';
 import { SeededRandom, between, chance } from '../base/system/random.ts';
@@ -303,8 +303,8 @@ function runAgainstLog(seed: number): void {
   expect(order).toEqual([...order].sort((a, b) => a - b)); // in order
 }
 
-test('a pipeline neither loses, nor duplicates, nor reorders over a bad network', () => {
-  fc.assert(
+test('a pipeline neither loses, nor duplicates, nor reorders over a bad network', async () => {
+  await fc.assert(
     fc.property(fc.nat(), (seed) => runAgainstLog(seed)),
     { numRuns: effort(150, 1500) },
   );

@@ -197,7 +197,7 @@ async function runAgainstServer(program: string, script: string): Promise<string
       what: 'command',
       onFrame: (frame) => socket.write(encodeTextReply(replyTo(frame, records))),
     });
-    socket.on('data', (chunk) => decoder.push(chunk));
+    socket.on('data', (chunk: Buffer) => decoder.push(chunk));
     socket.on('error', () => undefined);
   });
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));

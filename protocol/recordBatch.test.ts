@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { concatBytes, encodeUtf8, fromHex, toHex } from '../base/binary/bytes.ts';
 import { isWalrusError } from '../base/errors.ts';
 import { offset } from '../base/units.ts';
@@ -108,8 +108,8 @@ describe('RecordBatchBuilder', () => {
     expect(toHex(build(goldenRecords, producer))).toBe(GOLDEN);
   });
 
-  test('makes valid batches that read back as what was appended', () => {
-    fc.assert(
+  test('makes valid batches that read back as what was appended', async () => {
+    await fc.assert(
       fc.property(newRecords, (records) => {
         const batch = build(records);
         expect(validateBatch(batch, 0, batch.length)).toBe(null);
@@ -122,11 +122,11 @@ describe('RecordBatchBuilder', () => {
     );
   });
 
-  test('gives the same bytes on the fast path, also in the next batch', () => {
+  test('gives the same bytes on the fast path, also in the next batch', async () => {
     const later = fc.constantFrom(0, 0, 0, 1, 63, 64, -1, -65, 2 ** 31 - 1, 2 ** 31, -(2 ** 32));
     const lists = fc.array(fc.tuple(fc.uint8Array({ maxLength: 200 }), later), { minLength: 1 });
-    fc.assert(
-      fc.property(lists, lists, (...batches) => {
+    await fc.assert(
+      fc.property(fc.tuple(lists, lists), (batches) => {
         const fast = new RecordBatchBuilder({ maxBytes: 2 ** 20, initialBytes: 64 });
         let time = 1_700_000_000_000;
         for (const list of batches) {
@@ -442,10 +442,10 @@ describe('RecordIterator', () => {
     expect(differing).toEqual([]);
   });
 
-  test('survives damaged batches', () => {
+  test('survives damaged batches', async () => {
     const inputs = [
       fromHex(GOLDEN),
-      ...fc.sample(newRecords, { numRuns: 20 }).map((r) => build(r)),
+      ...(await fc.sample(newRecords, { numRuns: 20 })).map((r) => build(r)),
     ];
     const result = fuzz(1, inputs, (bytes) => readAll(bytes));
     expect(result.refused).toBeGreaterThan(result.accepted / 10);
@@ -454,8 +454,8 @@ describe('RecordIterator', () => {
 });
 
 describe('concatenations', () => {
-  test('are cut into their batches', () => {
-    fc.assert(
+  test('are cut into their batches', async () => {
+    await fc.assert(
       fc.property(fc.array(newRecords, { maxLength: 5 }), (lists) => {
         const batches = lists.map((records) => build(records));
         const joined = concatBytes(batches);

@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { encodeUtf8 } from '../base/binary/bytes.ts';
 import { dialectOf } from './dialect.ts';
 import type { TextCommand, TextReply } from './text.ts';
@@ -81,7 +81,7 @@ describe('parseTextCommand()', () => {
     expect(parse(text)).toEqual({ type: 'INVALID', message });
   });
 
-  test('round-trips what a client encodes', () => {
+  test('round-trips what a client encodes', async () => {
     const command: fc.Arbitrary<Exclude<TextCommand, { type: 'INVALID' }>> = fc.oneof(
       fc.record({
         type: fc.constantFrom('REGISTER' as const, 'GET' as const, 'STATE' as const),
@@ -95,7 +95,7 @@ describe('parseTextCommand()', () => {
         password: fc.string({ minLength: 1, unit: 'grapheme' }),
       }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(command, (value) => {
         expect(parseTextCommand(encodeTextCommand(value).subarray(4))).toEqual(value);
       }),
@@ -113,7 +113,7 @@ describe('text replies', () => {
     expect(wire({ type: 'JSON', text: '{}' })).toBe('\x02\0\0\0{}');
   });
 
-  test('round-trip, whatever the payload', () => {
+  test('round-trip, whatever the payload', async () => {
     const payload = fc.oneof(
       fc.uint8Array(),
       fc.constantFrom('', 'EMPTY', 'OK', 'ERR x', ' ').map(encodeUtf8),
@@ -125,7 +125,7 @@ describe('text replies', () => {
       fc.string().map((message) => ({ type: 'ERR' as const, message })),
       fc.json().map((text) => ({ type: 'JSON' as const, text: `{"x":${text}}` })),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(reply, (value) => {
         expect(parseTextReply(encodeTextReply(value).subarray(4))).toEqual(value);
       }),

@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { isWalrusError } from '../base/errors.ts';
 import { VarintCursor, varintSize, varlongSize, writeVarint, writeVarlong } from './varint.ts';
 
@@ -7,8 +7,8 @@ const int32 = fc.integer({ min: -(2 ** 31), max: 2 ** 31 - 1 });
 const wide = fc.integer({ min: -(2 ** 52), max: 2 ** 52 - 1 });
 
 describe('varints', () => {
-  test('round-trip 32-bit values in the size that was announced', () => {
-    fc.assert(
+  test('round-trip 32-bit values in the size that was announced', async () => {
+    await fc.assert(
       fc.property(int32, (value) => {
         const bytes = new Uint8Array(16);
         const end = writeVarint(bytes, 3, value);
@@ -18,8 +18,8 @@ describe('varints', () => {
     );
   });
 
-  test('round-trip values beyond 32 bits, and agree with the short form below', () => {
-    fc.assert(
+  test('round-trip values beyond 32 bits, and agree with the short form below', async () => {
+    await fc.assert(
       fc.property(fc.oneof(int32, wide), (value) => {
         const bytes = new Uint8Array(16);
         const end = writeVarlong(bytes, 0, value);

@@ -1,7 +1,6 @@
 // npm runs this (`prepare`) before it packs the project, which is also how it installs it from git:
 // the package needs the compiled code. It runs it after each install in a checkout, too, where
-// nothing is to be done: only when it packs does it name the folder. Plain JavaScript for a stock
-// Node 20.
+// nothing is to be done: only when it packs does it name the folder.
 import { spawnSync } from 'node:child_process';
 import path from 'node:path';
 

@@ -1,7 +1,7 @@
 // Runs a command of this project with everything it needs: installs the dependencies when they are
-// missing or out of date, and puts node_modules/.bin (with Node 24) first on the PATH. Plain
-// JavaScript for a stock Node 20 with nothing installed. Usage: node scripts/run.mjs COMMAND
-// [ARGS...]
+// missing or out of date, and puts node_modules/.bin (with the pinned Node.js) first on the PATH.
+// It imports no package, since none may be installed yet.
+// Usage: node scripts/run.mjs COMMAND [ARGS...]
 import { spawn, spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { constants } from 'node:os';

@@ -17,7 +17,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@a0853c24544627f65ddf259abe73b1d18a591444 # v5.0.0
         with:
-          node-version: 24
+          node-version: 26
       # The package `node` fetches its binary outside the lock file. Check that before it first runs.
       - name: Install the dependencies and the pinned Node.js
         run: |
@@ -70,8 +70,14 @@ jobs:
       - id: build
         shell: bash
         env:
-          NODE_IMAGE: node:24.20.0-bookworm-slim@sha256:ba849c60be29959425b8734d57b8b4b7d56f98edd9504c9af091d5281095a71e
+          NODE_IMAGE: node:26.15.1-bookworm-slim@sha256:${{ vars.NODE_IMAGE_SHA256 }}
         run: |
+          # An engine ignores the tag beside a digest, so an outdated digest would go unnoticed.
+          pinned=v$(jq -r .devDependencies.node package.json)
+          if [[ $(docker run --rm "$NODE_IMAGE" --version) != "$pinned" ]]; then
+            echo "::error::Set the variable NODE_IMAGE_SHA256 to the digest of ${NODE_IMAGE%@*}"
+            exit 1
+          fi
           docker buildx create --use
           docker buildx build --platform linux/amd64,linux/arm64 --provenance=false \
             --build-arg NODE_IMAGE \

@@ -1,6 +1,6 @@
 import { BlockList, isIP } from 'node:net';
 import { expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { clientHostOf, hostBitsOf, hostProblem } from './aclHosts.ts';
 
 test.each([
@@ -26,8 +26,8 @@ test.each([
   expect(hostProblem(host)).toContain('is not an IP address');
 });
 
-test('the advised spelling of an address is accepted, and matches its client', () => {
-  fc.assert(
+test('the advised spelling of an address is accepted, and matches its client', async () => {
+  await fc.assert(
     fc.property(fc.oneof(fc.ipV4(), fc.ipV6()), (address) => {
       const advised = hostProblem(address)?.split(' as ')[1] ?? address;
       expect([hostProblem(advised), clientHostOf(`${address}:1`)]).toEqual([null, advised]);
@@ -35,9 +35,9 @@ test('the advised spelling of an address is accepted, and matches its client', (
   );
 });
 
-test('only IP addresses are parsed', () => {
+test('only IP addresses are parsed', async () => {
   const unit = fc.constantFrom('1', '0', 'f', ':', '::', '.', '/', '1.2.3.4', '256', '1:1:1');
-  fc.assert(
+  await fc.assert(
     fc.property(fc.string({ unit, maxLength: 7 }), (text) => {
       expect(hostBitsOf(text) === null || isIP(text.split('/')[0]!) !== 0).toBe(true);
     }),
@@ -48,11 +48,11 @@ test('only IP addresses are parsed', () => {
 test.each([
   ['ipv4', 4, '.', 32],
   ['ipv6', 8, ':', 128],
-] as const)('%s ranges agree with BlockList', (family, count, separator, bits) => {
+] as const)('%s ranges agree with BlockList', async (family, count, separator, bits) => {
   const address = fc
     .array(fc.constantFrom(1, 1, 1, 129), { minLength: count, maxLength: count })
     .map((parts) => parts.join(separator));
-  fc.assert(
+  await fc.assert(
     fc.property(address, address, fc.nat(bits), (base, client, length) => {
       const list = new BlockList();
       list.addSubnet(base, length, family);

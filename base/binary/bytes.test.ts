@@ -1,9 +1,9 @@
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { ByteReader, ByteWriter, fromHex, toHex } from './bytes.ts';
 
 describe('ByteWriter and ByteReader', () => {
-  test('round-trip every kind of field', () => {
+  test('round-trip every kind of field', async () => {
     const fields = fc.record({
       u8: fc.nat(255),
       u16: fc.nat(65535),
@@ -15,7 +15,7 @@ describe('ByteWriter and ByteReader', () => {
       list: fc.array(fc.nat(255)),
       maybe: fc.option(fc.nat(1000), { nil: undefined }),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fields, (value) => {
         const writer = new ByteWriter(1);
         writer.u8(value.u8).u16(value.u16).u32(value.u32).u64(value.u64).bool(value.flag);
@@ -54,7 +54,9 @@ describe('ByteWriter and ByteReader', () => {
   });
 });
 
-test('fromHex() is the inverse of toHex() and rejects other text', () => {
-  fc.assert(fc.property(fc.uint8Array(), (bytes) => expect(fromHex(toHex(bytes))).toEqual(bytes)));
+test('fromHex() is the inverse of toHex() and rejects other text', async () => {
+  await fc.assert(
+    fc.property(fc.uint8Array(), (bytes) => expect(fromHex(toHex(bytes))).toEqual(bytes)),
+  );
   expect(() => fromHex('0g')).toThrow('Cannot read hex');
 });

@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import { crc32c as native } from '@node-rs/crc32';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { execFileSync } from 'node:child_process';
 import path from 'node:path';
 import process from 'node:process';
@@ -14,8 +14,8 @@ describe('portableCrc32c()', () => {
     expect(portableCrc32c(encodeUtf8('123456789'), 0)).toBe(0xe3069283);
   });
 
-  test('is combined from the checksums of two parts', () => {
-    fc.assert(
+  test('is combined from the checksums of two parts', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 3000 }), fc.nat(3000), (bytes, cut) => {
         const first = bytes.subarray(0, cut);
         const second = bytes.subarray(cut);
@@ -27,8 +27,8 @@ describe('portableCrc32c()', () => {
     expect(combineCrc32c(native(long), native(long), long.length)).toBe(native(long, native(long)));
   });
 
-  test('equals the native checksum, whole and continued', () => {
-    fc.assert(
+  test('equals the native checksum, whole and continued', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 300 }), fc.nat(300), (bytes, cut) => {
         const whole = native(bytes);
         expect(portableCrc32c(bytes, 0)).toBe(whole);
@@ -39,8 +39,8 @@ describe('portableCrc32c()', () => {
   });
 });
 
-test('crc32cOfPart() gives the checksum of the part alone', () => {
-  fc.assert(
+test('crc32cOfPart() gives the checksum of the part alone', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 300 }), fc.nat(300), fc.nat(300), (bytes, a, b) => {
       const [start, end] = [a, b].map((at) => Math.min(at, bytes.length)).sort((x, y) => x - y);
       expect(crc32cOfPart(bytes, start ?? 0, end ?? 0)).toBe(native(bytes.subarray(start, end)));
@@ -56,8 +56,8 @@ describe('crc32c() of long input', () => {
     expect(foldForCrc(bytes, 0)?.length).toBeLessThan(6000);
   });
 
-  test('equals the native checksum at any place, and with any seed', () => {
-    fc.assert(
+  test('equals the native checksum at any place, and with any seed', async () => {
+    await fc.assert(
       fc.property(fc.nat(100), fc.nat(bytes.length), fc.nat(2 ** 32 - 1), (at, length, seed) => {
         const part = bytes.subarray(at, at + length);
         expect(crc32c(part, seed)).toBe(native(part, seed));

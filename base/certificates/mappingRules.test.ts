@@ -1,7 +1,7 @@
 /** `npm run e2e:kafka -- access` compares random subjects and rules with Kafka's own classes. */
 import { X509Certificate } from 'node:crypto';
 import { expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { isWalrusError } from '../errors.ts';
 import { encodeSubject, makeCertificate } from '../testing/certificates.ts';
 import { objectId, sequence, tagged } from './der.ts';
@@ -90,12 +90,12 @@ function bugOf(use: () => unknown): unknown {
   }
 }
 
-test('any rules are applied or rejected', () => {
+test('any rules are applied or rejected', async () => {
   const part = fc.string({
     unit: fc.constantFrom(...String.raw`a.*+?()[]{}^$|\/,1<>-&`.split(''), '(?i)'),
   });
   const names = certificateNamesOf(SHOP);
-  fc.assert(
+  await fc.assert(
     fc.property(part, part, (from, to) => {
       expect(bugOf(() => mappedName(parseMappingRules(`RULE:${from}/${to}/`), names))).toBeNull();
     }),

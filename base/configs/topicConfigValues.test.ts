@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { ByteReader, ByteWriter } from '../binary/bytes.ts';
 import { TOPIC_CONFIG_NAMES } from './topicConfigs.ts';
 import { parseConfig } from './topicConfigValues.ts';
@@ -25,7 +25,7 @@ test.each([
   expect(parseConfig(name, text).value).toBe(value);
 });
 
-test('any text is rejected, or has a stable canonical form that survives encoding', () => {
+test('any text is rejected, or has a stable canonical form that survives encoding', async () => {
   const numbers = fc.oneof(fc.integer(), fc.bigInt(), fc.double({ min: 0, max: 1 })).map(String);
   const texts = fc.oneof(numbers, fc.string(), fc.stringMatching(/^[\d.eE+:,* -]{0,6}$/));
   const property = fc.property(texts, (text) => {
@@ -40,5 +40,5 @@ test('any text is rejected, or has a stable canonical form that survives encodin
     CONFIGS.write(writer, settings);
     expect(CONFIGS.read(new ByteReader(writer.finish(), 'settings'))).toEqual(settings);
   });
-  fc.assert(property, { numRuns: 300 });
+  await fc.assert(property, { numRuns: 300 });
 });

@@ -1,5 +1,5 @@
 /** Random values of base/cluster/mirrors.ts, for the round trips of requests and commands. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Level5Change, MirrorChange, TopicMirror } from '../cluster/mirrors.ts';
 
 const count = fc.nat(Number.MAX_SAFE_INTEGER);

@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { decodeText, decodeTextLeniently } from './encoding.ts';
 
 const TEXT = '{"zone": "a", "dataDir": "/dätä/牙"}\r\n';
@@ -35,8 +35,8 @@ describe('decodeText()', () => {
     expect(() => decodeText(bytes)).toThrow('save it in UTF-8');
   });
 
-  test('reads any text in UTF-8', () => {
-    fc.assert(
+  test('reads any text in UTF-8', async () => {
+    await fc.assert(
       fc.property(fc.string({ unit: 'grapheme' }), (text) => {
         fc.pre(!text.includes('\0') && !text.startsWith('\uFEFF'));
         expect(decodeText(Buffer.from(text))).toBe(text);

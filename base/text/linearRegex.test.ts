@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { linearRegex } from './linearRegex.ts';
 
 const ATOMS = [
@@ -18,11 +18,11 @@ const ATOMS = [
 ];
 const QUANTIFIERS = ['', '', '*', '+', '?', '*?', '{2}', '{1,2}', '{2,}', '|'];
 
-test('linearRegex() agrees with RegExp', () => {
+test('linearRegex() agrees with RegExp', async () => {
   const part = fc.tuple(fc.constantFrom(...ATOMS), fc.constantFrom(...QUANTIFIERS));
   const patterns = fc.array(part, { maxLength: 3 }).map((parts) => parts.flat().join(''));
   const texts = fc.string({ unit: fc.constantFrom('a', 'b', '1', '.'), maxLength: 4 });
-  fc.assert(
+  await fc.assert(
     fc.property(patterns, texts, (pattern, text) => {
       expect(linearRegex(pattern)(text)).toBe(new RegExp(`^(?:${pattern})$`).test(text));
     }),

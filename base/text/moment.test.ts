@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { momentMs } from './moment.ts';
 
 /** Independent of the parser: how many days a month has. */
@@ -47,9 +47,9 @@ describe('momentMs()', () => {
     expect(momentMs(text)).toBeNull();
   });
 
-  test('accepts only valid calendar dates', () => {
+  test('accepts only valid calendar dates', async () => {
     const parts = [fc.nat(9999), fc.nat(14), fc.nat(32)] as const;
-    fc.assert(
+    await fc.assert(
       fc.property(...parts, (year, month, day) => {
         const yearText = String(year).padStart(4, '0');
         const monthText = String(month).padStart(2, '0');
@@ -61,10 +61,10 @@ describe('momentMs()', () => {
     );
   });
 
-  test('round-trips a time in any notation', () => {
+  test('round-trips a time in any notation', async () => {
     const hours = fc.integer({ min: -12, max: 14 });
     const range = { min: new Date(0), max: new Date('2100-01-01'), noInvalidDate: true };
-    fc.assert(
+    await fc.assert(
       fc.property(fc.date(range), hours, fc.constantFrom('T', 't', ' '), (date, hour, between) => {
         const local = new Date(date.getTime() + hour * 3_600_000).toISOString().slice(0, -1);
         const zone = `${hour < 0 ? '-' : '+'}${String(Math.abs(hour)).padStart(2, '0')}`;

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { inputRemarks } from './inputRemarks.ts';
 import { jsonRecord } from './jsonRecord.ts';
 
@@ -33,9 +33,9 @@ test('jsonRecord() accepts a record of the HTTP API, and the partition of a new 
   ).toEqual([parsed, { ...parsed, partition: undefined }]);
 });
 
-test('jsonRecord() keeps every number of a document as it is written', () => {
+test('jsonRecord() keeps every number of a document as it is written', async () => {
   const numbers = fc.stringMatching(/^-?(0|[1-9]\d{0,24})(\.\d{1,24})?([eE][+-]?\d{1,3})?$/);
-  fc.assert(
+  await fc.assert(
     fc.property(numbers, fc.json(), (key, other) => {
       const value = `{"__proto__":${key},"":[${other},${key}]}`;
       const line = `{"key":{"json":${key}},"value":{"json":${value}}}`;

@@ -5,7 +5,7 @@ import type { CreateTopicResponse } from '../../protocol/client/createTopic.ts';
 import type { DescribeClusterResponse } from '../../protocol/client/describeCluster.ts';
 import type { ClusterLoad } from '../../protocol/client/describeLoad.ts';
 import type { DescribeNodesResponse } from '../../protocol/client/describeNodes.ts';
-import type { FetchedOffset } from '../../protocol/client/fetchPositions.ts';
+import type { CommittedOffset } from '../../protocol/client/fetchPositions.ts';
 import type { ConnectedClients } from '../../protocol/client/listClients.ts';
 import type { TopClients } from '../../protocol/client/topClients.ts';
 import type { TopicConsumer } from '../../protocol/client/listConsumers.ts';
@@ -247,7 +247,7 @@ export class Admin {
    * @throws {WalrusError} GROUP_NOT_FOUND without a topic, TOPIC_NOT_FOUND, PARTITION_NOT_FOUND,
    *   OFFSET_OUT_OF_RANGE; INVALID_CONFIG if the group has members.
    */
-  resetGroupOffsets(group: string, reset: OffsetReset): Promise<readonly FetchedOffset[]> {
+  resetGroupOffsets(group: string, reset: OffsetReset): Promise<readonly CommittedOffset[]> {
     return this.#groups.resetGroupOffsets(group, reset);
   }
 
@@ -312,7 +312,7 @@ export class Admin {
   resetQueue(
     group: string,
     reset: OffsetReset & { readonly topic: string },
-  ): Promise<readonly FetchedOffset[]> {
+  ): Promise<readonly CommittedOffset[]> {
     return this.#queues.reset(group, reset);
   }
 

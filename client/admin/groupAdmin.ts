@@ -4,7 +4,7 @@ import { sleep } from '../../base/system/clock.ts';
 import { quoted } from '../../base/text/quoting.ts';
 import { APIS } from '../../protocol/client/apis.ts';
 import type { GroupMember, OffsetLag } from '../../protocol/client/describeGroup.ts';
-import type { FetchedOffset } from '../../protocol/client/fetchPositions.ts';
+import type { CommittedOffset } from '../../protocol/client/fetchPositions.ts';
 import type { TopicConsumer } from '../../protocol/client/listConsumers.ts';
 import { SHARED_GROUP, checkGroupName, checkTopicName } from '../../protocol/topicName.ts';
 import { backOffMs } from '../world.ts';
@@ -56,7 +56,7 @@ export class GroupAdmin {
     }
   }
 
-  async resetGroupOffsets(group: string, reset: OffsetReset): Promise<readonly FetchedOffset[]> {
+  async resetGroupOffsets(group: string, reset: OffsetReset): Promise<readonly CommittedOffset[]> {
     checkGroupName(group);
     const resetter = new OffsetResetter(this.#requests, group, this.#requests.timeoutMs);
     return await resetter.reset(reset, () => this.#checkEmpty(group));

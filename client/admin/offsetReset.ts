@@ -10,7 +10,7 @@ import type { OptionsOf } from '../../base/arguments.ts';
 import { WalrusError } from '../../base/errors.ts';
 import type { Offset } from '../../base/units.ts';
 import { APIS } from '../../protocol/client/apis.ts';
-import type { FetchedOffset } from '../../protocol/client/fetchPositions.ts';
+import type { CommittedOffset } from '../../protocol/client/fetchPositions.ts';
 import type { OffsetPosition } from '../../protocol/client/listOffsets.ts';
 import { CommittedOffsets } from '../consumer/groupOffsets.ts';
 import type { ConnectionPool } from '../net/pool.ts';
@@ -64,14 +64,14 @@ export class OffsetResetter {
   async reset(
     options: OffsetReset,
     check?: () => Promise<void>,
-  ): Promise<readonly FetchedOffset[]> {
+  ): Promise<readonly CommittedOffset[]> {
     const { topic, partition, to, dryRun = false } = checkOptions(MOVE, options);
     const at = startPosition('option "to" of resetGroupOffsets()', to);
     if (topic === undefined && partition !== undefined) {
       throw new WalrusError('INVALID_CONFIG', `Name the topic of partition ${partition}, too`);
     }
     if (!dryRun) await check?.();
-    const moved: FetchedOffset[] = [];
+    const moved: CommittedOffset[] = [];
     for (const name of topic === undefined ? await this.#topics() : [topic]) {
       moved.push(...(await this.#moveTopic(name, partition, { to: at, dryRun })));
     }
@@ -89,7 +89,7 @@ export class OffsetResetter {
     topic: string,
     partition: number | undefined,
     { to, dryRun }: { readonly to: StartPosition; readonly dryRun: boolean },
-  ): Promise<readonly FetchedOffset[]> {
+  ): Promise<readonly CommittedOffset[]> {
     const group = { pool: this.#pool, group: this.#group, topic, timeoutMs: this.#timeoutMs };
     const offsets = new CommittedOffsets(group);
     const count = await this.#partitionsCount(topic);

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { WalrusError, isWalrusError } from '../../base/errors.ts';
 import { offset } from '../../base/units.ts';
 import { writeInt32 } from '../../protocol/bigEndian.ts';
@@ -41,7 +41,7 @@ const newRecord = fc.record({
   headers: fc.constantFrom([], [], [], [{ key: 'h', value: null }]),
 });
 
-test('forEach gives the records and the error that toRecords gives', () => {
+test('forEach gives the records and the error that toRecords gives', async () => {
   const records = fc.array(newRecord, { maxLength: 20 });
   const damage = fc.option(fc.tuple(fc.nat(), fc.nat(255)), { freq: 2 });
   const property = fc.property(records, fc.nat(), damage, (rest, from, change) => {
@@ -59,7 +59,7 @@ test('forEach gives the records and the error that toRecords gives', () => {
     });
     expect(visited).toEqual(listed);
   });
-  fc.assert(property, { numRuns: 500 });
+  await fc.assert(property, { numRuns: 500 });
 });
 
 test('an error thrown in forEach propagates unchanged, and the batch stays readable', () => {

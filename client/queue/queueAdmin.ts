@@ -14,7 +14,7 @@ import { isWalrusError } from '../../base/errors.ts';
 import { type GroupConfigName, parseGroupConfig } from '../../base/configs/groupConfigs.ts';
 import { quoted } from '../../base/text/quoting.ts';
 import { APIS } from '../../protocol/client/apis.ts';
-import type { FetchedOffset } from '../../protocol/client/fetchPositions.ts';
+import type { CommittedOffset } from '../../protocol/client/fetchPositions.ts';
 import {
   type ConfigConflict,
   type FailedAction,
@@ -137,7 +137,7 @@ export class QueueAdmin {
   async reset(
     group: string,
     reset: OffsetReset & { readonly topic: string },
-  ): Promise<readonly FetchedOffset[]> {
+  ): Promise<readonly CommittedOffset[]> {
     checkGroupName(group);
     checkArgument('Option "topic" of resetQueue()', reset.topic, NON_EMPTY_STRING);
     const found = await new OffsetResetter(this.#requests, group, this.#requests.timeoutMs).reset({

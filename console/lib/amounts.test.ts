@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { TOPIC_CONFIGS } from '../../base/configs/topicConfigs.ts';
 import { UNLIMITED } from '../../base/configs/namedNumbers.ts';
 import { amountText, configText, configValueOf, readAmount } from './amounts.ts';
@@ -38,9 +38,9 @@ test.each([
   expect(() => readAmount('It', text, kind)).toThrow(/^It must be/);
 });
 
-test('a form that is saved unchanged keeps its amounts', () => {
+test('a form that is saved unchanged keeps its amounts', async () => {
   const amounts = fc.oneof(fc.maxSafeNat(), fc.constantFrom(UNLIMITED, 0, 1024, 2 ** 30));
-  fc.assert(
+  await fc.assert(
     fc.property(amounts, fc.constantFrom('ms', 'bytes', 'count'), (amount, kind) => {
       expect(readAmount('It', amountText(amount, kind), kind)).toBe(amount);
     }),

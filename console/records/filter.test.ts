@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { BRANCH_MARK, documentOf, judge, parseFilter } from './filter.ts';
 import { compareValues } from './ordering.ts';
 
@@ -93,9 +93,9 @@ test.each(['s = “PAID”', 's ~ ‘PAID’'])('%s names its quotes', (text) =>
   expect(verdict(text, '{"s":"PAID"}')).toContain('curly quotes');
 });
 
-test('no filter throws', () => {
+test('no filter throws', async () => {
   const unit = fc.constantFrom(...'items|to|0|.|"|\\|=|~|<| | and |1e9|-|null'.split('|'));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.string({ unit }), (text) => {
       expect(() => outcome(text)).not.toThrow();
     }),
@@ -103,9 +103,9 @@ test('no filter throws', () => {
   );
 });
 
-test('numbers are ordered by their value, however they are written', () => {
+test('numbers are ordered by their value, however they are written', async () => {
   const number = fc.oneof(fc.double({ noNaN: true, noDefaultInfinity: true }), fc.nat(11));
-  fc.assert(
+  await fc.assert(
     fc.property(number, number, (a, b) => {
       const order = compareValues(String(a), b.toExponential());
       expect([order < 0, order > 0]).toEqual([a < b, a > b]);

@@ -1,9 +1,9 @@
 import { expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { indentJson, unescapeJson } from './views.ts';
 
-test('indentJson() indents as JSON.stringify does', () => {
-  fc.assert(
+test('indentJson() indents as JSON.stringify does', async () => {
+  await fc.assert(
     fc.property(fc.jsonValue({ maxDepth: 5 }), (value) => {
       expect(indentJson(JSON.stringify(value, null, '\t'))).toBe(JSON.stringify(value, null, 2));
     }),
@@ -15,11 +15,11 @@ test('indentJson() keeps every digit, and rejects what is not JSON', () => {
   expect(indentJson('{a')).toBeNull();
 });
 
-test('unescapeJson() shows letters, and keeps the meaning', () => {
+test('unescapeJson() shows letters, and keeps the meaning', async () => {
   expect(unescapeJson('"M\\u00fc \\ud83e\\uddad \\\\u00fc \\u202e \\u00')).toBe(
     '"Mü 🦭 \\\\u00fc \\u202e \\u00',
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.oneof(fc.nat(127), fc.nat(0xffff))), (units) => {
       const json = `"${units.map((unit) => `\\u${unit.toString(16).padStart(4, '0')}`).join('')}"`;
       expect(JSON.parse(unescapeJson(json))).toBe(JSON.parse(json));

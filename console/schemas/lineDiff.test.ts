@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { diffLines } from './lineDiff.ts';
 
 function textWithout(runs: ReturnType<typeof diffLines>, change: string): string {
@@ -17,9 +17,9 @@ test('a difference keeps the common lines, whatever their line endings', () => {
   ]);
 });
 
-test('both texts can be rebuilt from their difference', () => {
+test('both texts can be rebuilt from their difference', async () => {
   const text = fc.array(fc.constantFrom('a', 'b', 'c', '')).map((lines) => lines.join('\n'));
-  fc.assert(
+  await fc.assert(
     fc.property(text, text, (before, after) => {
       const runs = diffLines(before, after);
       expect([textWithout(runs, 'added'), textWithout(runs, 'removed')]).toEqual([before, after]);

@@ -49,7 +49,7 @@ function talk(port: number, bytes: Buffer | string): Promise<string> {
     const socket = net.connect(port, '127.0.0.1');
     const chunks: Buffer[] = [];
     socket.on('connect', () => socket.end(bytes));
-    socket.on('data', (chunk) => chunks.push(chunk));
+    socket.on('data', (chunk: Buffer) => chunks.push(chunk));
     socket.on('error', () => undefined); // closed while more was on its way
     socket.on('close', () => resolve(Buffer.concat(chunks).toString('latin1')));
   });

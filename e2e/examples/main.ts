@@ -102,7 +102,7 @@ async function main(folder: string): Promise<void> {
     process.stderr.write(`examples: ${process.uptime().toFixed(0)} s: ${line}\n`);
     return run('sh', ['-c', line], { cwd: project, env, isShown: true, timeoutMs: STEP_MS_MAX });
   };
-  const tsc = path.join(ROOT, 'node_modules', 'typescript', 'bin', 'tsc');
+  const tsc = path.join(ROOT, 'node_modules', '@typescript', 'native', 'bin', 'tsc');
   await shell(
     `node ${tsc} --strict --module nodenext --target es2022 --lib es2022 --noEmit a.test.mts`,
   );

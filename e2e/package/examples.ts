@@ -38,7 +38,7 @@ const RESOLUTIONS = ['--module nodenext', '--module esnext --moduleResolution bu
 export async function runTypeScript(user: User, address: string): Promise<void> {
   assert(EXAMPLES.length > MANUALS.length, 'the manuals have examples');
   for (const example of EXAMPLES) write(user, `${example.name}.mts`, example, address);
-  const tsc = path.join(ROOT, 'node_modules', 'typescript', 'bin', 'tsc');
+  const tsc = path.join(ROOT, 'node_modules', '@typescript', 'native', 'bin', 'tsc');
   for (const resolution of RESOLUTIONS) await user.run(`node ${tsc} ${STRICT} ${resolution} *.mts`);
   for (const example of EXAMPLES) await run(user, example);
 }

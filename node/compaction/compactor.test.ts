@@ -1,6 +1,6 @@
 import * as zlib from 'node:zlib';
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { concatBytes, encodeUtf8 } from '../../base/binary/bytes.ts';
 import { SILENT } from '../../base/system/log.ts';
 import { effort } from '../../base/testing/effort.ts';
@@ -113,7 +113,7 @@ function described(log: Uint8Array): (StoredRecord & { attributes: number })[] {
   );
 }
 
-test('passes with any maps and hash leave exactly the latest record of each key, unchanged', () => {
+test('passes with any maps and hash leave exactly the latest record of each key, unchanged', async () => {
   const property = fc.property(
     fc.array(aBatch, { minLength: 1, maxLength: 8 }),
     fc.constantFrom(0, 100, 700, MIB),
@@ -143,7 +143,7 @@ test('passes with any maps and hash leave exactly the latest record of each key,
       expect(purged.firstTombstone).toBe(kept.find(isTombstone)?.offset ?? null);
     },
   );
-  fc.assert(property, { numRuns: effort(80, 1000) });
+  await fc.assert(property, { numRuns: effort(80, 1000) });
 });
 
 describe('a pass with more keys than its map holds', () => {

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { effort } from '../../base/testing/effort.ts';
 import { KIB } from '../../base/units.ts';
 import { OffsetSet } from './offsetSet.ts';
@@ -18,7 +18,7 @@ const aList = fc.array(aRun, { maxLength: 100, size: 'max' }).map((runs) => {
   });
 });
 
-test('has exactly the offsets of the lists that fitted, in any order of lookups', () => {
+test('has exactly the offsets of the lists that fitted, in any order of lookups', async () => {
   const property = fc.property(
     fc.array(aList, { maxLength: 4 }),
     fc.constantFrom(0, 64, 300, 64 * KIB),
@@ -36,7 +36,7 @@ test('has exactly the offsets of the lists that fitted, in any order of lookups'
         expect(order.filter((offset) => set.has(offset) !== model.has(offset))).toEqual([]);
     },
   );
-  fc.assert(property, { numRuns: effort(40, 1000) });
+  await fc.assert(property, { numRuns: effort(40, 1000) });
 });
 
 test.each([

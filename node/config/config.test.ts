@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import fs from 'node:fs';
 import path from 'node:path';
 import { commandFlags, printConfig, resolveConfig } from './config.ts';
@@ -206,9 +206,9 @@ describe('resolveConfig()', () => {
     expect(problems('--client-port 0 --peer-port 0'.split(' '))).toEqual([]);
   });
 
-  test('survives any input with a complete result', () => {
+  test('survives any input with a complete result', async () => {
     const words = fc.oneof(fc.string(), fc.constantFrom('--node-id', '--join', '--config', '='));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(words), fc.string(), fc.json(), (argv, value, json) => {
         const config = resolve(argv, { WALRUS_NODE_ID: value, [`WALRUS_${value}`]: value }, json);
         expect(Object.keys(config.settings)).toEqual(SETTING_NAMES);

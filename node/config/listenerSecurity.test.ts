@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { resolveConfig } from './config.ts';
 import { listenersOf, nameFormsOf } from './listenerSecurity.ts';
 import { SETTINGS } from './settings.ts';
@@ -46,7 +46,7 @@ test.each([
 
 test.each(['clientListenerSettings', 'superUsers'] as const)(
   'whatever %s accepts is printed so that it means the same',
-  (name) => {
+  async (name) => {
     const unit = fc.constantFrom(
       'a.clientTls=off',
       'b.clientMechanisms=PLAIN',
@@ -61,7 +61,7 @@ test.each(['clientListenerSettings', 'superUsers'] as const)(
       const parsed = SETTINGS[name].parse([text]);
       return parsed.ok ? SETTINGS[name].format(parsed.value as never) : null;
     };
-    fc.assert(
+    await fc.assert(
       fc.property(fc.string({ unit, maxLength: 5 }), (text) => {
         const once = printed(text) ?? '';
         expect(printed(once)).toBe(once);

@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { logIndex, term } from '../../base/units.ts';
 import { fuzz, fuzzCount } from '../../protocol/testing/fuzz.ts';
 import { encodeConfiguration } from './configuration.ts';
@@ -101,8 +101,8 @@ const messages: fc.Arbitrary<Message> = fc.oneof(
 );
 
 describe('encodeMessage() and decodeMessage()', () => {
-  test('round-trip every message', () => {
-    fc.assert(
+  test('round-trip every message', async () => {
+    await fc.assert(
       fc.property(messages, fc.string(), (message, senderAddress) => {
         const received = decodeMessage(encodeMessage(message, senderAddress));
         expect(received).toEqual({ senderAddress, message });
@@ -117,10 +117,10 @@ describe('encodeMessage() and decodeMessage()', () => {
     expect(() => decodeMessage(encoded)).toThrow(/version 2: this build knows 1/);
   });
 
-  test('survive damage', () => {
-    const samples = fc
-      .sample(messages, { numRuns: 200 })
-      .map((message) => encodeMessage(message, 'host:1').slice());
+  test('survive damage', async () => {
+    const samples = (await fc.sample(messages, { numRuns: 200 })).map((message) =>
+      encodeMessage(message, 'host:1').slice(),
+    );
     const { accepted, refused } = fuzz(1, samples, decodeMessage);
     expect(Math.min(accepted, refused)).toBeGreaterThan(fuzzCount() / 20);
   });

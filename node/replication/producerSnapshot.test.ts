@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { fromHex } from '../../base/binary/bytes.ts';
 import { isWalrusError } from '../../base/errors.ts';
 import { offset } from '../../base/units.ts';
@@ -49,7 +49,7 @@ test('decodeSnapshot() rejects version 2 with any byte changed or cut off', () =
   }
 });
 
-test('decodeSnapshot() fails only with a WalrusError on a damaged version 1', () => {
+test('decodeSnapshot() fails only with a WalrusError on a damaged version 1', async () => {
   const isHandled = (at: number, byte: number): boolean => {
     try {
       return decodeSnapshot(RELEASED.with(at, byte)).table.entries().length === 2;
@@ -57,12 +57,12 @@ test('decodeSnapshot() fails only with a WalrusError on a damaged version 1', ()
       return isWalrusError(error);
     }
   };
-  fc.assert(fc.property(fc.nat(RELEASED.length - 1), fc.nat(255), isHandled), {
+  await fc.assert(fc.property(fc.nat(RELEASED.length - 1), fc.nat(255), isHandled), {
     numRuns: 1000,
   });
 });
 
-test('a table behaves like a map', () => {
+test('a table behaves like a map', async () => {
   const batch = fc.record({
     baseSequence: fc.nat(),
     recordsCount: fc.integer({ min: 1 }),
@@ -75,7 +75,7 @@ test('a table behaves like a map', () => {
     batches: fc.tuple(batch),
   });
   const merges = fc.array(fc.uniqueArray(entry, { selector: ({ producerId }) => producerId }));
-  fc.assert(
+  await fc.assert(
     fc.property(merges, fc.maxSafeNat(), (all, from) => {
       const table = all.reduce((soFar, entries) => soFar.with(entries), ProducerTable.EMPTY);
       const model = new Map(all.flat().map((each) => [each.producerId, each]));

@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { offset } from '../../base/units.ts';
 import { ProducerStates } from './producerStates.ts';
 
@@ -40,11 +40,11 @@ describe('check()', () => {
   });
 });
 
-test('decode() of encode() behaves exactly like the original', () => {
+test('decode() of encode() behaves exactly like the original', async () => {
   const steps = fc.array(
     fc.record({ id: fc.nat(4), epochStep: fc.nat(1), count: fc.integer({ min: 1, max: 3 }) }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(steps, steps, (before, after) => {
       const original = fold(new ProducerStates(), before, 0);
       const copy = ProducerStates.decode(original.encode());

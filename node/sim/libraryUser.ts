@@ -12,7 +12,7 @@ import type { Random } from '../../base/system/random.ts';
 import { Client } from '../../client/client.ts';
 import type { Consumer } from '../../client/consumer/consumer.ts';
 import type { Producer } from '../../client/producer/producer.ts';
-import type { FetchedOffset } from '../../protocol/client/fetchPositions.ts';
+import type { CommittedOffset } from '../../protocol/client/fetchPositions.ts';
 import type { SimPartition } from './clientPort.ts';
 import { Violation } from './history.ts';
 import type { AppendOperation, History } from './history.ts';
@@ -226,7 +226,7 @@ export class LibraryUser {
     }
   }
 
-  async #describeGroup(): Promise<readonly FetchedOffset[]> {
+  async #describeGroup(): Promise<readonly CommittedOffset[]> {
     try {
       return await this.#client.admin.listGroupOffsets(GROUP);
     } catch (error) {

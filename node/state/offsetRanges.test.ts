@@ -1,10 +1,10 @@
 import { expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { below, rangesOf, sizeOf, subtract, unite } from './offsetRanges.ts';
 
-test('ranges behave as sets of offsets', () => {
+test('ranges behave as sets of offsets', async () => {
   const offsets = fc.uniqueArray(fc.nat(30), { maxLength: 30, size: 'max' });
-  fc.assert(
+  await fc.assert(
     fc.property(offsets, offsets, fc.nat(30), (a, b, end) => {
       const set = rangesOf(a);
       expect(

@@ -1,6 +1,6 @@
 /** Paged ranges behave like one sorted list. */
 import { expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { fitBetween, rangeWith, toPages, withChanges } from './pendingRanges.ts';
 import type { PendingRange } from './pendingRanges.ts';
 
@@ -20,8 +20,8 @@ const UPDATE = fc.record({
   nextOffset: fc.constantFrom(9000, 20_000, 20_000),
 });
 
-test('an update gives the same ranges, and is ignored in the same cases', () => {
-  fc.assert(
+test('an update gives the same ranges, and is ignored in the same cases', async () => {
+  await fc.assert(
     fc.property(fc.array(UPDATE, { minLength: 30, maxLength: 60 }), (updates) => {
       let ranges: PendingRange[] = [];
       for (const update of updates) {

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { concatBytes } from '../../base/binary/bytes.ts';
 import { WalrusError } from '../../base/errors.ts';
 import { logIndex, offset } from '../../base/units.ts';
@@ -12,7 +12,7 @@ import { foldable } from './steps.ts';
 
 const RUNS = { numRuns: 200 };
 
-test('an index round-trips, and a changed one is read or rejected as malformed', () => {
+test('an index round-trips, and a changed one is read or rejected as malformed', async () => {
   const check = (extents: Extent[], at: number, byte: number): void => {
     const bytes = encodeIndex({ chunks: [], extents });
     expect(decodeIndex(bytes)).toEqual({ chunks: [], extents });
@@ -23,11 +23,14 @@ test('an index round-trips, and a changed one is read or rejected as malformed',
       expect(error).toMatchObject({ code: 'MALFORMED' });
     }
   };
-  fc.assert(fc.property(fc.array(anExtent, { maxLength: 3 }), fc.nat(), fc.nat(255), check), RUNS);
+  await fc.assert(
+    fc.property(fc.array(anExtent, { maxLength: 3 }), fc.nat(), fc.nat(255), check),
+    RUNS,
+  );
 });
 
-test('a list of tombstones with any changed byte deletes nothing', () => {
-  const garbage = fc.sample(anExtent, { numRuns: 2 }).map((page) => ({
+test('a list of tombstones with any changed byte deletes nothing', async () => {
+  const garbage = (await fc.sample(anExtent, { numRuns: 2 })).map((page) => ({
     ...page,
     topicId: 1,
     partition: 0,
@@ -43,8 +46,8 @@ test('a list of tombstones with any changed byte deletes nothing', () => {
   }
 });
 
-test('a year of segments keeps a remote log short, and retention does not refold its pages', () => {
-  const [template] = fc.sample(anExtent, { numRuns: 1 }) as [Extent];
+test('a year of segments keeps a remote log short, and retention does not refold its pages', async () => {
+  const [template] = (await fc.sample(anExtent, { numRuns: 1 })) as [Extent];
   const pages = new Map<Extent, readonly Extent[]>();
   const extents: Extent[] = [];
   const count = 35_000;

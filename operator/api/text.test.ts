@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { effort } from '../../base/testing/effort.ts';
 import { cutText } from './text.ts';
 
@@ -17,7 +17,7 @@ describe('cutText()', () => {
     expect(cutText(text, bytesMax)).toBe(cut);
   });
 
-  test('keeps as many whole characters as fit into the byte limit', () => {
+  test('keeps as many whole characters as fit into the byte limit', async () => {
     const text = fc.string({ unit: 'binary', maxLength: 40 });
     const check = fc.property(text, fc.integer({ min: 3, max: 100 }), (whole, bytesMax) => {
       const cut = cutText(whole, bytesMax);
@@ -29,6 +29,6 @@ describe('cutText()', () => {
       const [next = ''] = whole.slice(kept.length);
       expect(Buffer.byteLength(cut + next)).toBeGreaterThan(bytesMax);
     });
-    fc.assert(check, { numRuns: effort(100, 500) });
+    await fc.assert(check, { numRuns: effort(100, 500) });
   });
 });

@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { proxyFromEnvironment } from './proxy.ts';
 
 const PROXY = 'http://proxy:3128';
@@ -53,12 +53,12 @@ describe('proxyFromEnvironment()', () => {
     expect(isProxied(server, noProxy)).toBe(true);
   });
 
-  test('accepts any value of NO_PROXY', () => {
+  test('accepts any value of NO_PROXY', async () => {
     const part = fc.constantFrom('10.0.0.1', '/', ':', '[', ']', '::', '.', '*', 'a', '8', ',');
     const text = fc.array(part, { maxLength: 8 }).map((parts) => parts.join(''));
     const check = fc.property(text, (noProxy) => {
       expect(typeof isProxied('https://10.0.0.1', noProxy)).toBe('boolean');
     });
-    fc.assert(check, { numRuns: 1000 });
+    await fc.assert(check, { numRuns: 1000 });
   });
 });

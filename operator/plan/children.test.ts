@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { SILENT } from '../../base/system/log.ts';
 import { effort } from '../../base/testing/effort.ts';
 import { API_VERSION, APPLIED_ANNOTATION, KIND } from '../api/walrusCluster.ts';

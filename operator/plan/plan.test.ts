@@ -45,8 +45,8 @@ describe('a plan', () => {
     expect(annotations?.[BOOTSTRAP_DISK_ANNOTATION]).toMatch(/^disk-/);
   });
 
-  test('is safe at every step under random faults, and converges once they end', () => {
-    checkPlans({ numRuns: effort(100, 1000) });
+  test('is safe at every step under random faults, and converges once they end', async () => {
+    await checkPlans({ numRuns: effort(100, 1000) });
   });
 
   test('a new revision that does not run stops at one pod, and reverting it heals', () => {

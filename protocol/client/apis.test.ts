@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { OPERATIONS, RESOURCES } from '../../base/access/access.ts';
 import { concatBytes, encodeUtf8, toHex } from '../../base/binary/bytes.ts';
 import { WalrusError } from '../../base/errors.ts';
@@ -577,8 +577,8 @@ describe.each(NAMES)('%s', (apiName) => {
   const api: AnyApi = APIS[apiName];
   const [requests, responses] = SAMPLES[apiName];
 
-  test('round-trips its request', () => {
-    fc.assert(
+  test('round-trips its request', async () => {
+    await fc.assert(
       fc.property(requests, u32, (request, correlationId) => {
         const frame = content(encodeRequest(api, correlationId, request));
         const header = decodeRequestHeader(frame);
@@ -588,8 +588,8 @@ describe.each(NAMES)('%s', (apiName) => {
     );
   });
 
-  test('round-trips its response', () => {
-    fc.assert(
+  test('round-trips its response', async () => {
+    await fc.assert(
       fc.property(responses, u32, (response, correlationId) => {
         const frame = content(encodeResponse(api, correlationId, response));
         expect(correlationIdOf(frame)).toBe(correlationId);
@@ -600,17 +600,17 @@ describe.each(NAMES)('%s', (apiName) => {
     );
   });
 
-  test('survives damaged requests and responses', () => {
-    const sent = fc
-      .sample(requests, { numRuns: 30 })
-      .map((request) => content(encodeRequest(api, 7, request)));
+  test('survives damaged requests and responses', async () => {
+    const sent = (await fc.sample(requests, { numRuns: 30 })).map((request) =>
+      content(encodeRequest(api, 7, request)),
+    );
     fuzz(api.apiKey, sent, (frame) => {
       const header = decodeRequestHeader(frame);
       decodeRequest(frame, { ...header, apiKey: api.apiKey, apiVersion: api.maxVersion });
     });
-    const answered = fc
-      .sample(responses, { numRuns: 30 })
-      .map((response) => content(encodeResponse(api, 7, response)));
+    const answered = (await fc.sample(responses, { numRuns: 30 })).map((response) =>
+      content(encodeResponse(api, 7, response)),
+    );
     answered.push(
       content(encodeFailure(7, new WalrusError('CONFLICT', 'x', { details: { a: 1 } }))),
     );
@@ -668,8 +668,8 @@ describe('frames', () => {
     expect(answer[2]).toBe(batches);
   });
 
-  test('carry failures with their details', () => {
-    fc.assert(
+  test('carry failures with their details', async () => {
+    await fc.assert(
       fc.property(failure, (error) => {
         const frame = content(encodeFailure(3, error));
         expect(plain(decodeResponse(APIS.Produce, frame))).toEqual(plain(error));

@@ -21,6 +21,8 @@ const FETCHED_OFFSET = struct({
   topicId: added(2, u64),
 });
 export type FetchedOffset = ValueOf<typeof FETCHED_OFFSET>;
+/** A group's offset in a partition, as the library's admin calls return it. */
+export type CommittedOffset = Omit<FetchedOffset, 'topicId'>;
 
 const RESPONSE = struct({
   /** The epoch of the offsets, for `unchangedSince` of a commit. */

@@ -19,7 +19,7 @@ export const DECOMPRESSED_BYTES_MAX = 64 * MIB;
 /** Decompresses all of `input` at once. */
 type Decompress = (input: Uint8Array, options: { readonly maxOutputLength: number }) => Uint8Array;
 
-/** The parts of the module `node:zlib` that are needed. Node.js has zstd since 22.15. */
+/** The parts of the module `node:zlib` that are needed. */
 export interface Zlib {
   readonly gunzipSync?: Decompress;
   readonly zstdDecompressSync?: Decompress;
@@ -68,7 +68,7 @@ function decompressNatively(
   maxBytes: number,
 ): Uint8Array {
   if (native === undefined) {
-    const message = 'this runtime lacks the codec; Walrus needs Node.js 22.19 or newer';
+    const message = 'this runtime lacks the codec; Walrus needs Node.js 26 or newer';
     throw new WalrusError('UNSUPPORTED_VERSION', message);
   }
   try {

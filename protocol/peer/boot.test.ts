@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { concatBytes } from '../../base/binary/bytes.ts';
 import { nodeId } from '../../base/units.ts';
 import { fuzz } from '../testing/fuzz.ts';
@@ -51,8 +51,8 @@ function decodeRequest(message: Uint8Array): BootRequest {
 }
 
 describe('Boot', () => {
-  test('and its response round-trip, in the documented sizes', () => {
-    fc.assert(
+  test('and its response round-trip, in the documented sizes', async () => {
+    await fc.assert(
       fc.property(requests, responses, (request, response) => {
         const message = concatBytes(encodeRpcRequest(BOOT, 7, request));
         expect(message.length).toBe(RPC_REQUEST_HEADER_BYTES + BOOT_REQUEST_BYTES);
@@ -81,8 +81,8 @@ describe('Boot', () => {
     expect(() => decodeRpcResponse(BOOT, message)).toThrow(/named twice/);
   });
 
-  test('and its response survive damage', () => {
-    const samples = fc.sample(fc.tuple(requests, responses), { numRuns: 20 });
+  test('and its response survive damage', async () => {
+    const samples = await fc.sample(fc.tuple(requests, responses), { numRuns: 20 });
     const messages = samples.map(([one]) => concatBytes(encodeRpcRequest(BOOT, 7, one)));
     const answers = samples.map(([, one]) => concatBytes(encodeRpcResponse(BOOT, 7, one)));
     expect(fuzz(11, messages, decodeRequest).refused).toBeGreaterThan(0);

@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { concatBytes, encodeUtf8, toHex } from '../../base/binary/bytes.ts';
 import { WalrusError, isWalrusError } from '../../base/errors.ts';
 import { nodeId, offset, segmentId } from '../../base/units.ts';
@@ -144,9 +144,9 @@ describe('peer frames', () => {
     expect(PEER_FRAME_HEADER_BYTES).toBe(8);
   });
 
-  test('pass through the frame decoder in any chunks', () => {
+  test('pass through the frame decoder in any chunks', async () => {
     const parts = fc.array(fc.uint8Array(), { maxLength: 4 });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(parts, { minLength: 1, maxLength: 4 }), (messages) => {
         const payloads: Uint8Array[] = [];
         const decoder = new FrameDecoder({

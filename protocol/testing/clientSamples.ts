@@ -1,5 +1,5 @@
 /** Random requests and responses that list clients and load, for apis.test.ts. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { nodeId } from '../../base/units.ts';
 import { BALANCE_STATES, MOVE_REASONS } from '../../base/cluster/balancing.ts';
 

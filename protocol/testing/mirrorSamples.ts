@@ -1,5 +1,5 @@
 /** Random requests and responses of mirrors, for apis.test.ts. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { WalrusError } from '../../base/errors.ts';
 import {
   aMirrorChange,

@@ -1,5 +1,5 @@
 /** Requests and responses of queues, for the tests of their codecs. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 const count = fc.nat(Number.MAX_SAFE_INTEGER);
 const u32 = fc.nat(2 ** 32 - 1);

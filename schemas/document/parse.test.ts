@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { isWalrusError } from '../../base/errors.ts';
 import { SCHEMA_BYTES_MAX } from '../../base/schemas/limits.ts';
 import { Decimal } from './decimal.ts';
@@ -16,15 +16,15 @@ function parseNatively(text: string): unknown {
 }
 
 describe('parseDocument()', () => {
-  test('reads what JSON.parse reads', () => {
-    fc.assert(
+  test('reads what JSON.parse reads', async () => {
+    await fc.assert(
       fc.property(fc.json({ stringUnit: 'binary' }), (text) => {
         expect(parseNatively(reprint(text))).toEqual(parseNatively(text));
       }),
     );
   });
 
-  test('rejects what JSON.parse rejects', () => {
+  test('rejects what JSON.parse rejects', async () => {
     const tokens = fc.constantFrom(...'{ } [ ] , : " \\ "a" 0 1 - . e true nul \n'.split(' '));
     const isAccepted = (parse: () => unknown, isRejection: (error: unknown) => boolean) => {
       try {
@@ -35,7 +35,7 @@ describe('parseDocument()', () => {
         return false;
       }
     };
-    fc.assert(
+    await fc.assert(
       fc.property(fc.string({ unit: tokens, maxLength: 5 }), (text) => {
         const ours = isAccepted(
           () => parseDocument(text),
@@ -92,9 +92,9 @@ describe('Decimal', () => {
     expect(reprint(text)).toBe(printed);
   });
 
-  test('calculates as doubles do where they are exact', () => {
+  test('calculates as doubles do where they are exact', async () => {
     const eighths = fc.integer({ min: -2000, max: 2000 }).map((count) => count / 8);
-    fc.assert(
+    await fc.assert(
       fc.property(eighths, eighths, (a, b) => {
         const [left, right] = [a, b].map((each) => Decimal.parse(String(each))!);
         expect(left!.compare(right!)).toBe(Math.sign(a - b));

@@ -1,6 +1,6 @@
 /** Mutates the fixtures. Each result is rejected as invalid, or survives printing and parsing. */
 import { expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { WalrusError } from '../../base/errors.ts';
 import { effort } from '../../base/testing/effort.ts';
 import { describeFile } from './descriptors.ts';
@@ -62,16 +62,18 @@ function checkInput(text: string, isLenient: boolean): void {
   expect(describeFile({ text, references: [], isLenient }).kind).toBe('file');
 }
 
-function check(inputs: fc.Arbitrary<string>): void {
-  fc.assert(fc.property(inputs, fc.boolean(), checkInput), { numRuns: RUN_COUNT });
+async function check(inputs: fc.Arbitrary<string>): Promise<void> {
+  await fc.assert(fc.property(inputs, fc.boolean(), checkInput), { numRuns: RUN_COUNT });
 }
 
-test('mutated tokens', () => {
+test('mutated tokens', async () => {
   const originals = TEXTS.map((text) => [...text.match(/"(?:[^"\\\n]|\\.)*"|[\w.+-]+|\S/g)!]);
-  check(mutations(originals, fc.constantFrom(...WORDS), false).map((tokens) => tokens.join(' ')));
+  await check(
+    mutations(originals, fc.constantFrom(...WORDS), false).map((tokens) => tokens.join(' ')),
+  );
 });
 
-test('mutated numbers', () => {
+test('mutated numbers', async () => {
   const number = fc.oneof(fc.nat(60), fc.constantFrom(999, 19_000, 2 ** 29, 2 ** 31 - 1));
   const texts = fc
     .tuple(fc.constantFrom(...TEXTS), fc.noBias(fc.nat(100_000)), number)
@@ -80,18 +82,18 @@ test('mutated numbers', () => {
       const parts = text.split(/\b(\d+)\b/);
       return parts.with(1 + 2 * (position % ((parts.length - 1) / 2)), `${replacement}`).join('');
     });
-  check(texts);
+  await check(texts);
 });
 
-test('mutated characters', () => {
+test('mutated characters', async () => {
   const character = fc.string({
     unit: fc.oneof(fc.string({ maxLength: 1 }), fc.constant('\ud800')),
   });
   const originals = TEXTS.map((text) => text.split(''));
-  check(mutations(originals, character, false).map((characters) => characters.join('')));
+  await check(mutations(originals, character, false).map((characters) => characters.join('')));
 });
 
-test('mutated descriptors', () => {
+test('mutated descriptors', async () => {
   const bytes = mutations(DESCRIPTORS, fc.oneof(fc.nat(20), fc.nat(255)), true);
-  check(bytes.map((each) => Buffer.from(each).toString('base64')));
+  await check(bytes.map((each) => Buffer.from(each).toString('base64')));
 });

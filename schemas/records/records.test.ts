@@ -2,7 +2,7 @@
 import fs from 'node:fs';
 import { expect, test } from '@jest/globals';
 import avro from 'avsc';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import protobuf from 'protobufjs';
 import type { SchemaType } from '../../base/schemas/types.ts';
 import type { NamedSchema } from '../format.ts';
@@ -162,7 +162,7 @@ test('Avro: a default is rounded, as readers round it', () => {
   expect(codec.decode(codec.encode({}))).toEqual({ pi: 3.1415927 });
 });
 
-test('Avro: generated values come back with the same bytes', () => {
+test('Avro: generated values come back with the same bytes', async () => {
   const leaves = ['null', 'boolean', 'int', 'long', 'double', 'string', 'bytes'];
   const named = [{ type: 'enum', name: 'E', symbols: ['AAAA'] }, record('R', { int: 'int' })];
   const branches = [...leaves, ...named, { type: 'map', values: 'int' }];
@@ -177,7 +177,7 @@ test('Avro: generated values come back with the same bytes', () => {
     R: fc.record({ int: fc.integer() }),
     map: fc.dictionary(fc.constantFrom('int', 'R', 'a'), fc.integer()),
   };
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.shuffledSubarray(branches, { minLength: 1 }),
       fc.record(values),
@@ -341,10 +341,10 @@ const SAMPLES = JSON.parse(fs.readFileSync('schemas/records/testdata/confluent.j
 
 test.each(SAMPLES)(
   '$type: logical and well-known types, also after damaged payloads',
-  ({ type, schema, base64, value }) => {
+  async ({ type, schema, base64, value }) => {
     const { decode, encode } = codecOf(type, type === 'AVRO' ? JSON.parse(schema) : schema);
     const payload = Uint8Array.from(Buffer.from(base64, 'base64').subarray(5));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(payload.length - 1), fc.nat(255), (at, byte) => {
         try {
           return JSON.stringify(decode(payload.with(at, byte))).startsWith('{');

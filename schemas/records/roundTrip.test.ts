@@ -1,6 +1,6 @@
 /** A generated value of a generated schema is stored as it was given, or rejected. */
 import { expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { SchemaType } from '../../base/schemas/types.ts';
 import { Decimal } from '../document/decimal.ts';
 import { createDecoder } from './decoder.ts';
@@ -131,23 +131,26 @@ function expectKeptOrRejected(type: SchemaType, text: string, json: string): boo
   return true;
 }
 
-function expectBothOutcomes(type: SchemaType, cases: fc.Arbitrary<[string, string]>): void {
+async function expectBothOutcomes(
+  type: SchemaType,
+  cases: fc.Arbitrary<[string, string]>,
+): Promise<void> {
   const outcomes = new Set<boolean>();
-  fc.assert(
+  await fc.assert(
     fc.property(cases, ([text, json]) => void outcomes.add(expectKeptOrRejected(type, text, json))),
     { numRuns: 1000 },
   );
   expect(outcomes.size).toBe(2);
 }
 
-test('Avro', () => {
+test('Avro', async () => {
   const cases = shapes('R').chain(({ schema, texts }) =>
     fc.tuple(fc.constant(JSON.stringify(schema)), texts),
   );
-  expectBothOutcomes('AVRO', cases);
+  await expectBothOutcomes('AVRO', cases);
 });
 
-test('Protobuf', () => {
+test('Protobuf', async () => {
   const types = fc.constantFrom('int32', 'uint32', 'sint64', 'fixed64', 'float', 'double');
   const cases = fc
     .tuple(types, NUMBERS)
@@ -155,5 +158,5 @@ test('Protobuf', () => {
       `syntax = "proto3"; message M { map<string, ${type}> y = 1; }`,
       `{"y":{"k":${number}}}`,
     ]);
-  expectBothOutcomes('PROTOBUF', cases);
+  await expectBothOutcomes('PROTOBUF', cases);
 });

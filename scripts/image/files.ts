@@ -110,7 +110,7 @@ function packageFiles(root: string, folders: readonly string[], platform: Platfo
 function program(root: string, version: string): TarEntry[] {
   const compiled = fs.mkdtempSync(path.join(os.tmpdir(), 'walrus-image-'));
   try {
-    const tsc = path.join(root, 'node_modules', 'typescript', 'bin', 'tsc');
+    const tsc = path.join(root, 'node_modules', '@typescript', 'native', 'bin', 'tsc');
     const args = ['-p', 'tsconfig.build.json', '--outDir', compiled, '--declaration', 'false'];
     execFileSync(process.execPath, [tsc, ...args], { cwd: root, stdio: ['ignore', 2, 2] });
     execFileSync(process.execPath, ['scripts/image/bundleDev.ts', compiled], {

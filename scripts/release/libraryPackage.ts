@@ -103,7 +103,7 @@ export async function installLibrary(
     .reduce((sum, { parentPath, name }) => sum + fs.statSync(path.join(parentPath, name)).size, 0);
   assert.ok(sizeBytes <= library.installedBytesMax, `${tarball} installs ${sizeBytes} bytes`);
   fs.writeFileSync(path.join(folder, 'program.mts'), library.program);
-  const tsc = path.resolve(import.meta.dirname, '../../node_modules/typescript/bin/tsc');
+  const tsc = path.resolve(import.meta.dirname, '../../node_modules/@typescript/native/bin/tsc');
   await user.run(`node ${tsc} --strict --module nodenext --target es2022 --lib es2022 program.mts`);
   const removeOptional = (): void => {
     for (const name of library.optional) fs.rmSync(path.join(modules, name), { recursive: true });

@@ -1,6 +1,6 @@
 /** The placement rule over random layouts, and its users on fixed ones. */
 import { expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { MIB, nodeId, offset, segmentId } from '../../../base/units.ts';
 import { decodeSnapshot, encodeSnapshot } from '../../state/codec/snapshotCodec.ts';
 import {
@@ -78,13 +78,13 @@ const aLayout = fc
   .array(fc.constantFrom('a1', 'a2', 'a3', 'b1', 'b2', 'c1'), { minLength: 6, maxLength: 6 })
   .map((all) => all.join(' '));
 
-test('the greedy choice is the best of all ensembles, and is never rolled', () => {
+test('the greedy choice is the best of all ensembles, and is never rolled', async () => {
   const aCondition = fc.record({
     isHealthy: fc.boolean(),
     isDraining: fc.boolean(),
     diskRank: fc.constantFrom<DiskRank>(0, 1, 2),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(aLayout, fc.array(aCondition), (layout, conditions) => {
       const nodes = nodesIn(layout, conditions);
       const least = Math.min(...triples(nodes).map((set) => total(set, penalty)));
@@ -102,8 +102,8 @@ test('the greedy choice is the best of all ensembles, and is never rolled', () =
   );
 });
 
-test('spreading and balancing together converge on the best spread', () => {
-  fc.assert(
+test('spreading and balancing together converge on the best spread', async () => {
+  await fc.assert(
     fc.property(aLayout, (layout) => {
       const cluster = clusterOf(8);
       const nodes = nodesIn(layout);

@@ -1,6 +1,6 @@
 /** Which copies move where (S6), over random clusters. */
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { KIB, MIB, nodeId, offset, segmentId } from '../../../base/units.ts';
 import type { Command } from '../../state/commands.ts';
 import { replicaBytes } from '../../storage/geometry.ts';
@@ -88,8 +88,8 @@ const someSizes = fc.array(aSize, { maxLength: 40 });
 const someZones = fc.array(fc.constantFrom('a', 'b', 'c'), { minLength: 6, maxLength: 6 });
 
 describe('evenOut()', () => {
-  test('converges on balanced disks, as far as sizes and zones allow', () => {
-    fc.assert(
+  test('converges on balanced disks, as far as sizes and zones allow', async () => {
+    await fc.assert(
       fc.property(someSizes, someZones, (sizes, zones) => {
         const cluster = clusterOf(sizes);
         const world = { zones, leaving: [] };
@@ -117,9 +117,9 @@ describe('evenOut()', () => {
 });
 
 describe('evacuation()', () => {
-  test('empties every leaving node, also when several leave', () => {
+  test('empties every leaving node, also when several leave', async () => {
     const some = fc.subarray([1, 2, 3, 4, 5, 6], { maxLength: 3 });
-    fc.assert(
+    await fc.assert(
       fc.property(someSizes, someZones, some, (sizes, zones, leaving) => {
         const cluster = clusterOf(sizes);
         for (const id of leaving) {

@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { isWalrusError } from '../../../base/errors.ts';
 import { nodeId } from '../../../base/units.ts';
 import {
@@ -143,7 +143,7 @@ describe('choosePlacement()', () => {
     expect(() => choosePlacement([candidate(1), ...down], THREE, null)).toThrow('it needs 2');
   });
 
-  test('keeps its invariants for any cluster', () => {
+  test('keeps its invariants for any cluster', async () => {
     const some = fc.record({
       zone: fc.constantFrom('', 'a', 'b'),
       isHealthy: fc.boolean(),
@@ -153,7 +153,7 @@ describe('choosePlacement()', () => {
       copyCount: fc.nat(5),
       ledCount: fc.nat(5),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(some, { maxLength: 7 }),
         fc.constantFrom(THREE, { replicas: 5, ackQuorum: 3 }),

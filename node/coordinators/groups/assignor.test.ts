@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { assignPartitions } from './assignor.ts';
 import type { Assignee } from './assignor.ts';
 
@@ -57,8 +57,8 @@ describe('assignPartitions()', () => {
     fc.record({ topic: fc.constantFrom('a', 'b', 'c', 'gone'), partition: fc.nat(7) }),
   );
 
-  test('converges on a balanced assignment with one owner per partition', () => {
-    fc.assert(
+  test('converges on a balanced assignment with one owner per partition', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.tuple(topics, reading), { minLength: 1, maxLength: 8 }), (inputs) => {
         const members = settled(inputs.map(([all, read], i) => assignee(String(i), all, read)));
         const read = members.flatMap((member) => keys(member.reading));

@@ -1,6 +1,6 @@
 /** The index of scheduled jobs, beside a plain list. */
 import { expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { encodeUtf8 } from '../../../base/binary/bytes.ts';
 import { JobIndex, NO_SLOT } from './jobIndex.ts';
 import { type KeyHash, hashKey, shortHashOf } from './keyHash.ts';
@@ -21,9 +21,9 @@ test('similar keys have different hashes', () => {
   expect(new Set(keys.map((key) => shortHashOf(hashOf(key)))).size).toBe(keys.length);
 });
 
-test('jobs are found by key, and listed by offset and by time, while the index grows and shrinks', () => {
+test('jobs are found by key, and listed by offset and by time, while the index grows and shrinks', async () => {
   const step = fc.record({ key: fc.nat(150), timeMs: fc.nat(30), isAdded: fc.boolean() });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.integer(), fc.array(step, { maxLength: 600, size: 'max' }), (seed, steps) => {
       const index = new JobIndex(seed);
       const jobs = new Map<number, { offset: number; timeMs: number }>();

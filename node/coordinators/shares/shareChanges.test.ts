@@ -1,6 +1,6 @@
 /** Large changes of a share partition. */
 import { expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { PendingRange } from '../../state/pendingRanges.ts';
 import { stepTowards } from './shareChanges.ts';
 
@@ -23,8 +23,8 @@ function windowOf(letters: string) {
   return { nextOffset: letters.length, pending };
 }
 
-test('after each step, every record has its old state or its new one', () => {
-  fc.assert(
+test('after each step, every record has its old state or its new one', async () => {
+  await fc.assert(
     fc.property(LETTERS, LETTERS, (before, letters) => {
       const after = letters.padEnd(before.length, '-');
       let stored = windowOf(before);

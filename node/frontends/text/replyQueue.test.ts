@@ -1,11 +1,11 @@
 import { expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { concatBytes } from '../../../base/binary/bytes.ts';
 import { encodeTextReply } from '../../../protocol/text.ts';
 import { OK_REPLY, ReplyQueue } from './replyQueue.ts';
 
-test('replies are sent in command order, whatever order they complete in', () => {
-  fc.assert(
+test('replies are sent in command order, whatever order they complete in', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.nat(3), { minLength: 1, maxLength: 60 }), fc.nat(), (kinds, seed) => {
       const queue = new ReplyQueue();
       const replies = kinds.map((kind, index) =>
@@ -27,8 +27,8 @@ test('replies are sent in command order, whatever order they complete in', () =>
   );
 });
 
-test('single and pipelined commands count against memory until their replies are sent', () => {
-  fc.assert(
+test('single and pipelined commands count against memory until their replies are sent', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.nat(8), { maxLength: 80 }), (steps) => {
       const queue = new ReplyQueue();
       const model: { slot: number; sizeBytes: number; reply: Uint8Array | null }[] = [];

@@ -1,4 +1,4 @@
-import { afterEach, beforeEach, describe, expect, jest, test } from '@jest/globals';
+import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
 import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
@@ -159,17 +159,4 @@ test('the lock needs no disk space, apart from the optional name of its owner', 
         expect.objectContaining({ code: 'DATA_DIR_LOCKED' }),
       );
   });
-});
-
-test('on a Node.js without SQLite, the error names the version that is needed', () => {
-  const { engines } = JSON.parse(fs.readFileSync('package.json', 'utf8')) as {
-    engines: { node: string };
-  };
-  const needed = /\d+\.\d+/.exec(engines.node)?.[0];
-  const load = jest.spyOn(process, 'getBuiltinModule').mockReturnValue(undefined);
-  try {
-    expect(() => lockFile(path.join(root, 'LOCK'))).toThrow(`Node.js ${needed} or newer is needed`);
-  } finally {
-    load.mockRestore();
-  }
 });

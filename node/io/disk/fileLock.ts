@@ -20,13 +20,11 @@
 import fs from 'node:fs';
 import os from 'node:os';
 import process from 'node:process';
-import type { DatabaseSync } from 'node:sqlite';
+import { DatabaseSync } from 'node:sqlite';
 import { clearInterval, setInterval } from 'node:timers';
 import type { DiskLock } from '../../../base/system/disk.ts';
 import { WalrusError, messageOf } from '../../../base/errors.ts';
 import { diskError } from './diskErrors.ts';
-
-type Sqlite = typeof import('node:sqlite');
 
 const SQLITE_BUSY = 5;
 /** A journal file would need space, so a full disk could not be opened to free it. */
@@ -123,8 +121,7 @@ function begin(file: string, { readOnly = false } = {}): DatabaseSync {
   if (isOpenInOwner(file)) throw lockedError(file);
   let database: DatabaseSync | undefined;
   try {
-    const { DatabaseSync: Database } = loadSqlite();
-    database = new Database(file, { timeout: 0, readOnly });
+    database = new DatabaseSync(file, { timeout: 0, readOnly });
     database.exec(readOnly ? 'BEGIN; SELECT * FROM sqlite_master' : LOCK_SQL);
     return database;
   } catch (cause) {
@@ -139,22 +136,6 @@ function lockedError(file: string, cause?: unknown): WalrusError {
   const who = owner ? `process ${String(owner.pid)} on ${String(owner.host)}` : 'another process';
   const message = `Cannot lock ${file}: ${who} uses this data directory; stop it first, or check the path`;
   return new WalrusError('DATA_DIR_LOCKED', message, { details: { file }, cause });
-}
-
-/**
- * Loads SQLite without the warning that its API may change: only a few of its calls are used, and
- * they are tested.
- */
-function loadSqlite(): Sqlite {
-  const emitWarning = process.emitWarning.bind(process);
-  process.emitWarning = () => undefined;
-  try {
-    const sqlite = process.getBuiltinModule('node:sqlite') as Sqlite | undefined;
-    if (sqlite !== undefined) return sqlite;
-    throw new Error(`Node.js 22.19 or newer is needed, and ${process.version} has no node:sqlite`);
-  } finally {
-    process.emitWarning = emitWarning;
-  }
 }
 
 function isBusy(error: unknown): boolean {

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { TrustedProxies } from './proxies.ts';
 
 const PROXIES = new TrustedProxies(['10.1.0.0/16', 'fd00::/8', '127.0.0.2']);
@@ -26,9 +26,9 @@ test.each([
   expect(senderOf(peer, hops, scheme)).toBe(expected);
 });
 
-test('nothing that a client sends changes what the proxy appends', () => {
+test('nothing that a client sends changes what the proxy appends', async () => {
   const sent = fc.array(fc.oneof(fc.string(), fc.ipV4(), fc.ipV6(), fc.constant('https')));
-  fc.assert(
+  await fc.assert(
     fc.property(sent, (items) => {
       expect(senderOf('10.1.0.1', [...items, '192.0.2.1'].join(), [...items, 'http'].join())).toBe(
         '192.0.2.1:1 plain',

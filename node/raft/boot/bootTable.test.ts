@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { crc32c } from '../../../base/binary/crc32c.ts';
 import { isWalrusError } from '../../../base/errors.ts';
 import { between, randomHex, SeededRandom } from '../../../base/system/random.ts';
@@ -77,8 +77,8 @@ function live(table: BootTable, known: Known): void {
 }
 
 describe('the encoding of a boot table', () => {
-  test('round-trips, also with the maximum number of servers', () => {
-    fc.assert(
+  test('round-trips, also with the maximum number of servers', async () => {
+    await fc.assert(
       fc.property(states, (state) => {
         expect(decodeBootTable(encodeBootTable(state))).toEqual(state);
       }),

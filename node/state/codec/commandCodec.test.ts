@@ -1,6 +1,6 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { bytesEqual } from '../../../base/binary/bytes.ts';
 import { FEATURE_LEVEL_MAX } from '../../../base/cluster/features.ts';
 import { isWalrusError } from '../../../base/errors.ts';
@@ -31,8 +31,8 @@ test('docs/metadata-format.md has the fields of every command: UPDATE_GOLDEN=1 r
 });
 
 describe('encodeCommand() and decodeCommand()', () => {
-  test.each(COMMAND_TYPES)('round-trip every %s', (type) => {
-    fc.assert(
+  test.each(COMMAND_TYPES)('round-trip every %s', async (type) => {
+    await fc.assert(
       fc.property(commandOf(type), (command) => {
         const bytes = encodeCommand(command);
         const level = command.type === 'RaiseFeatureLevel' ? command.level : 0;
@@ -188,8 +188,8 @@ describe('encodeCommand() and decodeCommand()', () => {
     );
   });
 
-  test('survive damage: a command that encodes to the same bytes, or a rejection', () => {
-    const samples = fc.sample(anyCommand, { numRuns: 300 }).map(encodeCommand);
+  test('survive damage: a command that encodes to the same bytes, or a rejection', async () => {
+    const samples = (await fc.sample(anyCommand, { numRuns: 300 })).map(encodeCommand);
     fuzz(1, samples, (bytes) => {
       const again = encodeCommand(decodeCommand(bytes));
       if (!bytesEqual(again, bytes)) throw new Error('read as something else');

@@ -1,5 +1,5 @@
 /** Any command that its type allows, for codec properties; most make no sense to `apply`. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { OPERATIONS, RESOURCES } from '../../../base/access/access.ts';
 import { FEATURE_LEVEL_MAX } from '../../../base/cluster/features.ts';
 import { logIndex, nodeId, offset, segmentId } from '../../../base/units.ts';

@@ -1,5 +1,5 @@
 /** Commands of the schema registry, for property tests. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { COMPATIBILITY_LEVELS, REGISTRY_MODES, SCHEMA_TYPES } from '../../../base/schemas/types.ts';
 import { between, chance, pick } from '../../../base/system/random.ts';
 import type { Random } from '../../../base/system/random.ts';

@@ -1,5 +1,5 @@
 /** Random commands of share groups, for commandGenerator.ts and commandArbitrary.ts. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { type Random, between, chance, pick } from '../../../base/system/random.ts';
 import { logIndex } from '../../../base/units.ts';
 import type { IndexedMetadata } from '../mutableMetadata.ts';

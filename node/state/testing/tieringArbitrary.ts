@@ -1,5 +1,5 @@
 /** Any command of tiered storage, for commandArbitrary.ts. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { toHex } from '../../../base/binary/bytes.ts';
 import { logIndex, nodeId, offset, segmentId } from '../../../base/units.ts';
 import type { TieringCommand } from '../tiering/fields.ts';

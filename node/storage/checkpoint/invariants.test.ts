@@ -1,6 +1,6 @@
 /** What decides how much a start may skip: misuse fails an assertion, and a bad file never does. */
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { AssertionError } from '../../../base/assert.ts';
 import { concatBytes } from '../../../base/binary/bytes.ts';
 import { atOnce } from '../../../base/scheduling/sliced.ts';
@@ -140,14 +140,14 @@ describe('a table of summaries', () => {
     expectBug(() => table.putBack({ position: 1, bytes: new Uint8Array(1) }), 'begins at a page');
   });
 
-  test('works after any file: cut, with garbage, or with several slots for a replica', () => {
+  test('works after any file: cut, with garbage, or with several slots for a replica', async () => {
     const part = fc.oneof(
       fc.nat(9).map((tail) => slotOf({ ...SUMMARY, tail })),
       fc.uint8Array({ minLength: SUMMARY_BYTES, maxLength: SUMMARY_BYTES }),
       fc.uint8Array({ maxLength: PAGE_BYTES }),
     );
     const changes = fc.array(fc.tuple(fc.nat(200), fc.boolean()), { size: 'large' });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(part), changes, (parts, steps) => {
         const table = loaded(concatBytes(parts));
         const model = new Map([[1, table.get(1)]]);

@@ -1,5 +1,5 @@
 /** Plans through any order of events: safe at every step, and done once it is quiet. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Plan } from '../types.ts';
 import { ModelCluster } from './model.ts';
 
@@ -191,7 +191,13 @@ function run(
 }
 
 /** @throws {Error} that begins with the property that does not hold. */
-export function checkPlans({ numRuns, seed }: { numRuns: number; seed?: number }): void {
+export async function checkPlans({
+  numRuns,
+  seed,
+}: {
+  numRuns: number;
+  seed?: number;
+}): Promise<void> {
   const lists = fc.array(happening, { maxLength: 60 });
   const start = fc.record({
     replicas: fc.constantFrom(1, 3, 5),
@@ -199,5 +205,5 @@ export function checkPlans({ numRuns, seed }: { numRuns: number; seed?: number }
     hasBegun: fc.boolean(),
   });
   const property = fc.property(start, lists, run);
-  fc.assert(property, { numRuns, ...(seed === undefined ? {} : { seed }) });
+  await fc.assert(property, { numRuns, ...(seed === undefined ? {} : { seed }) });
 }
