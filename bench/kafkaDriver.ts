@@ -22,7 +22,7 @@ export function javaWithKafka(): string[] {
   const cache = path.join(cacheRoot(process.env), 'kafka');
   const { java } = install(cache, (_, problem) => void (why = problem), ['java']);
   if (java === undefined) {
-    throw new Unavailable(`${KAFKA_NAME} needs a JDK 17 or newer, Maven and a network: ${why}`);
+    throw new Unavailable(`${KAFKA_NAME} needs JDK 25, Maven and a network: ${why}`);
   }
   return ['java', ...ENGLISH, '-cp', `${java}${path.delimiter}${path.join(java, 'lib')}/*`];
 }

@@ -26,9 +26,9 @@ export function findJava(env: NodeJS.ProcessEnv): string {
   const java = candidates.find((command) => spawnSync(command, ['-version']).status === 0);
   if (java !== undefined) return java;
   throw new ToolchainError(
-    'Java is missing: TLC needs Java 11 or newer.\n' +
-      '  Debian, Ubuntu: apt-get install openjdk-17-jre-headless\n' +
-      '  Fedora: dnf install java-17-openjdk-headless; macOS: brew install openjdk@17\n' +
+    'Java is missing: install Java 25 for TLC.\n' +
+      '  Debian, Ubuntu: apt-get install openjdk-25-jre-headless\n' +
+      '  Fedora: dnf install java-25-openjdk-headless; macOS: brew install openjdk@25\n' +
       '  or set JAVA_HOME',
   );
 }

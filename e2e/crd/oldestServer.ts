@@ -50,7 +50,7 @@ async function programDir(): Promise<string> {
   const dir = path.join(cacheRoot(process.env), `${PROGRAM}-${key}`);
   if (await isBuilt(dir)) return dir;
   if (!thisMachine(process.env).has('go'))
-    throw new Error(`${PROGRAM} is built once, with Go: install Go 1.26 from https://go.dev/dl`);
+    throw new Error(`${PROGRAM} is built once, with Go: install Go 1.27 from https://go.dev/dl`);
   await makeWhole(dir, (work) => go(SOURCE, path.join(work, PROGRAM)));
   return dir;
 }

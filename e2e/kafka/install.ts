@@ -10,10 +10,10 @@ import path from 'node:path';
 export const KAFKA = '4.4.0';
 /** Of Streams, Connect and MirrorMaker. */
 const FRAMEWORKS = '4.3.1';
-const DEBEZIUM = '3.7.1.Final';
+const DEBEZIUM = '3.8.0.Final';
 const FLINK = '2.2.1';
 const FLINK_KAFKA = '5.0.0-2.2';
-const FRANZ_GO = 'v1.22.4';
+const FRANZ_GO = 'v1.22.6';
 const FETCH_MS_MAX = 600_000;
 /** Is there when everything else is. */
 const MARK = 'complete';
@@ -99,18 +99,18 @@ const PACKAGES: Readonly<Record<PackageName, Package>> = {
     ],
   },
   goReaders: {
-    folder: `go-readers-${FRANZ_GO}-0.4.51-1.62.0`,
+    folder: `go-readers-${FRANZ_GO}-0.4.51-1.63.0`,
     commands: [
       ['go', 'mod', 'init', 'readers'],
       ['go', 'get', `github.com/twmb/franz-go/pkg/kgo@${FRANZ_GO}`],
-      ['go', 'get', 'github.com/segmentio/kafka-go@v0.4.51', 'github.com/IBM/sarama@v1.62.0'],
+      ['go', 'get', 'github.com/segmentio/kafka-go@v0.4.51', 'github.com/IBM/sarama@v1.63.0'],
     ],
   },
   pythonReaders: {
-    folder: 'python-readers-3.0.12-0.14.0',
+    folder: 'python-readers-3.0.13-0.15.0',
     commands: [
       ['python3', '-m', 'venv', 'venv'],
-      ['venv/bin/pip', 'install', '--quiet', 'kafka-python==3.0.12', 'aiokafka==0.14.0'],
+      ['venv/bin/pip', 'install', '--quiet', 'kafka-python==3.0.13', 'aiokafka==0.15.0'],
     ],
   },
   python: {
@@ -121,10 +121,10 @@ const PACKAGES: Readonly<Record<PackageName, Package>> = {
     ],
   },
   node: {
-    folder: 'node-2.2.4-2.15.0',
+    folder: 'node-2.2.4-2.20.0',
     files: { 'package.json': '{}' },
     commands: [
-      ['npm', 'install', '--no-audit', '--no-fund', 'kafkajs@2.2.4', '@platformatic/kafka@2.15.0'],
+      ['npm', 'install', '--no-audit', '--no-fund', 'kafkajs@2.2.4', '@platformatic/kafka@2.20.0'],
     ],
   },
 };

@@ -54,8 +54,7 @@ const TO_RUN: readonly Requirement[] = [
   program('openssl', 'openssl 3, for certificates', 'openssl'),
 ];
 
-const GO_OTHERWISE =
-  'install Go 1.26 from https://go.dev/dl (1.21 or newer fetches 1.26 by itself)';
+const GO_OTHERWISE = 'install Go 1.27 from https://go.dev/dl';
 
 /** To make the binaries, once. */
 export const TO_BUILD: readonly Requirement[] = [

@@ -23,7 +23,7 @@ export async function prometheusDir(): Promise<string> {
   if (await isBuilt(dir)) return dir;
   if (!thisMachine(process.env).has('go')) {
     throw new Error(
-      'Prometheus is built once (about 2 minutes) with Go: install Go 1.26 from https://go.dev/dl',
+      'Prometheus is built once (about 2 minutes) with Go: install Go 1.27 from https://go.dev/dl',
     );
   }
   await build(dir);

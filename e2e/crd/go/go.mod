@@ -1,6 +1,6 @@
 module walrus.local/crdcheck
 
-go 1.22.0
+go 1.27.0
 
 require (
 	gopkg.in/evanphx/json-patch.v4 v4.12.0
