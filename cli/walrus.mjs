@@ -52,7 +52,7 @@ if (Number.parseInt(process.versions.node, 10) < NODE_MAJOR_MIN) {
   fail('its compiled code is missing; install it again with npm install --ignore-scripts=false');
 } else {
   // V8 collects the garbage of the whole heap whenever buffers have taken another 64 MiB, which is
-  // several times a second under load (nodejs/node#61967). The V8 of Node.js 26 has this option off.
+  // several times a second under load (nodejs/node#61967). Node.js 26 has this option off.
   if (MOVE_MANY_BYTES.includes(process.argv[2]) && process.versions.node.startsWith('26.'))
     v8.setFlagsFromString('--external-memory-accounted-in-global-limit');
   // A reader's heap is small. After a full collection, V8 may set a limit that the next few

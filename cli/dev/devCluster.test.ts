@@ -97,7 +97,7 @@ testOnLinux(
     const produce = walrus('produce', 't', '--addr', first);
     const produced = done(produce, 'produce');
     const sent = createHash('sha256');
-    const victim = await pidOf(await supervisorOf(dev), 2);
+    const victim = await pidOf(dev.pid as number, 2);
     for (let i = 0; i < LINES_COUNT; i += 1) {
       if (i === LINES_COUNT / 2) process.kill(victim, 'SIGKILL');
       const line = `${i} ${LINE}\n`;
@@ -117,7 +117,7 @@ testOnLinux(
     const all = [1, 2, 3].map((each) => `127.0.0.1:${base + each}`);
     expect(noted.text).toContain(`export WALRUS_ADDR=${all.join(',')}\n`);
     await until('node 2 to serve again', () => isReady(base + 22));
-    process.kill(await pidOf(await supervisorOf(dev), 3), 'SIGTERM');
+    process.kill(await pidOf(dev.pid as number, 3), 'SIGTERM');
     await until('the clean stop to be reported', () =>
       Promise.resolve(noted.text.includes('node 3 stopped')),
     );
@@ -162,14 +162,6 @@ async function stop(dev: ChildProcess): Promise<void> {
   if (dev.exitCode !== null) return;
   dev.kill('SIGTERM');
   await once(dev, 'close');
-}
-
-/** The process that has the nodes: the one started here, or its child on an older Node. */
-async function supervisorOf(dev: ChildProcess): Promise<number> {
-  const pid = dev.pid as number;
-  const isHandedOver = Number(process.versions.node.split('.')[0]) < 24;
-  if (!isHandedOver) return pid;
-  return Number((await fs.readFile(`/proc/${pid}/task/${pid}/children`, 'utf8')).split(' ')[0]);
 }
 
 testOnLinux(

@@ -31,7 +31,7 @@ async function addressOf(server: net.Server): Promise<string> {
 function serveTls(options: Partial<CertificateOptions> = {}): Promise<string> {
   const shown = makeCertificate({ name: 'node', issuer: authority, hosts, ...options });
   const { certificate: cert, key } = shown;
-  return addressOf(tls.createServer({ cert, key }, (socket) => socket.end()));
+  return addressOf(tls.createServer({ cert, key }, (socket) => socket.resume().end()));
 }
 
 function serveBytes(...bytes: readonly number[]): Promise<string> {
@@ -124,7 +124,7 @@ test('a client presents the certificate that its files hold when it connects', a
   const options = { cert, key, ca: authority.certificate, requestCert: true };
   const server = tls.createServer(options, (socket) => {
     names.push(socket.getPeerCertificate().subject.CN);
-    socket.end();
+    socket.resume().end();
   });
   const address = await addressOf(server);
   const client = await connect({ addresses: [address], tls: files, requestTimeoutMs: 300 });

@@ -74,7 +74,9 @@ describe('on this machine', () => {
     const base = thisMachine();
     expect(base.platform.cpu).toBe(process.arch);
     const { interpreter } = readElf(fs.readFileSync(base.node)) ?? {};
-    const listed = execFileSync(interpreter ?? '', ['--list', base.node], { encoding: 'utf8' });
+    // The image has neither the loader's cache nor LD_LIBRARY_PATH.
+    const args = ['--inhibit-cache', '--list', base.node];
+    const listed = execFileSync(interpreter ?? '', args, { encoding: 'utf8', env: {} });
     const wanted = [...listed.matchAll(/\s(\/\S+)/g)].map(([, file = '']) => fs.realpathSync(file));
     const found = librariesOf(base, [base.node]).map(({ source }) => source);
     expect(found.sort()).toEqual([...new Set(wanted)].sort());
