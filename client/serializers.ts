@@ -81,8 +81,8 @@ export function isPending(record: KeyAndValue | null | undefined): boolean {
 
 /** Returns the record once its key and value are no longer `Pending`. */
 export async function awaited<Whole extends KeyAndValue>(record: Whole): Promise<Whole> {
-  const key: unknown = await Pending.unwrap(record.key);
-  const value: unknown = await Pending.unwrap(record.value);
+  const key = await Pending.unwrap(record.key);
+  const value = await Pending.unwrap(record.value);
   return { ...record, key, value };
 }
 

@@ -125,11 +125,7 @@ export class WalrusNode {
   #isRegistered = false;
 
   /** @param stateMachine - Of the metadata. The simulator also has that of the previous release. */
-  constructor(
-    options: WalrusNodeOptions,
-    world: World,
-    stateMachine: MetadataStateMachine = new MetadataStateMachine(),
-  ) {
+  constructor(options: WalrusNodeOptions, world: World, stateMachine = new MetadataStateMachine()) {
     const { seeds = [] } = options;
     const join = [...options.join, ...seeds];
     this.#options = { ...options, join };

@@ -44,7 +44,7 @@ describe('pemBlocks()', () => {
     ['certificate', node.certificate.slice(0, 200), 'its end is missing'],
     ['certificate', 'hello', 'it is not in PEM, which has a line "-----BEGIN ..."'],
     ['certificate', '0\u0003', 'it is in DER, not in PEM: convert it with openssl (-inform der)'],
-    ['key', encrypted.toString(), 'it is protected by a password; write it without one'],
+    ['key', encrypted, 'it is protected by a password; write it without one'],
   ] as const)('names the file and what is wrong with a %s', (kind, text, why) => {
     expect(() => pemBlocks(kind, '/etc/tls/F', encodeUtf8(text))).toThrow(why);
     expect(() => pemBlocks(kind, '/etc/tls/F', encodeUtf8(text))).toThrow('/etc/tls/F');

@@ -40,7 +40,7 @@ export const FEATURES = {
 export type Feature = keyof typeof FEATURES;
 
 /** The highest level that this version understands. */
-export const FEATURE_LEVEL_MAX: number = Math.max(...Object.values(FEATURES));
+export const FEATURE_LEVEL_MAX = Math.max(...Object.values(FEATURES));
 
 /** The level of the previous release. Below it, a cluster does nothing but rise to it. */
 export const FEATURE_LEVEL_MIN = 9;

@@ -3,7 +3,6 @@
  * may have continued past the last record that is known here, and consumers may have followed it.
  */
 import { checkArgument, wholeNumber } from '../arguments.ts';
-import type { Kind } from '../arguments.ts';
 
 /** Also the maximum: 115 days of a million records per second in one partition. */
 export const DEFAULT_OFFSET_GAP = 10 ** 13;
@@ -12,7 +11,7 @@ export const DEFAULT_OFFSET_GAP = 10 ** 13;
 export const MIN_OFFSET_GAP = 1;
 
 /** What an option or field `offsetGap` may be. */
-export const OFFSET_GAP: Kind = wholeNumber(MIN_OFFSET_GAP, DEFAULT_OFFSET_GAP);
+export const OFFSET_GAP = wholeNumber(MIN_OFFSET_GAP, DEFAULT_OFFSET_GAP);
 
 /** Describes the flag, option or field. */
 export const OFFSET_GAP_HELP =

@@ -43,7 +43,7 @@ export interface CertificateOptions {
 export function makeCertificate(options: CertificateOptions): TestCertificate {
   const { name, issuer, validDays = 1 } = options;
   const { privateKey, publicKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
-  const key = privateKey.export({ type: 'pkcs8', format: 'pem' }).toString();
+  const key = privateKey.export({ type: 'pkcs8', format: 'pem' });
   const algorithm = sequence(objectId(ECDSA_SHA256));
   const nowMs = Date.now();
   const endMs = nowMs + validDays * DAY_MS;

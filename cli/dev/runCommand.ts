@@ -94,7 +94,7 @@ async function runProgram(
  * that one, and wrappers such as npm and timeout deliver a single signal twice.
  * @returns a function that restores them.
  */
-function takeOverSignals(listener: NodeJS.SignalsListener): () => void {
+function takeOverSignals(listener: (signal: NodeJS.Signals) => void): () => void {
   const suspended = SIGNALS.flatMap((signal) =>
     process.listeners(signal).map((other) => ({ signal, other })),
   );

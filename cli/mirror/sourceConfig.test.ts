@@ -43,9 +43,12 @@ const CERTIFICATE = own.certificates.map(String).join('');
 const KEY = assertDefined(
   own.keys[0],
   'It has a key',
-)('store-secret')
-  .export({ type: 'pkcs8', format: 'pem', cipher: 'aes-128-cbc', passphrase: 'key-secret' })
-  .toString();
+)('store-secret').export({
+  type: 'pkcs8',
+  format: 'pem',
+  cipher: 'aes-128-cbc',
+  passphrase: 'key-secret',
+});
 write('cert.pem', CERTIFICATE);
 write('both.pem', KEY + CERTIFICATE);
 

@@ -16,7 +16,7 @@ import {
   oneOf,
   required,
 } from '../../base/arguments.ts';
-import type { Kind, OptionsOf } from '../../base/arguments.ts';
+import type { OptionsOf } from '../../base/arguments.ts';
 import { assertDefined } from '../../base/assert.ts';
 import { WalrusError } from '../../base/errors.ts';
 import { SCRAM_ITERATIONS } from '../../base/cluster/limits.ts';
@@ -76,7 +76,7 @@ const ACL_OPTIONS: OptionsOf<AclOptions> = {
 };
 
 /** Each ACL is validated separately. */
-const ACL_LIST: Kind = listOf('ACLs', { wanted: 'an ACL', accepts: () => true });
+const ACL_LIST = listOf('ACLs', { wanted: 'an ACL', accepts: () => true });
 
 const CHANGES: OptionsOf<AclChanges> = {
   call: 'alterAcls()',

@@ -84,7 +84,7 @@ export function issue(content: Content, issuer: KeyPair | null): KeyPair {
   const made = new X509Certificate(der);
   const { publicKey: expected } = by ?? made;
   assert(made.checkIssued(by ?? made) && made.verify(expected), 'its issuer has signed it');
-  const key = privateKey.export({ type: 'pkcs8', format: 'pem' }).toString();
+  const key = privateKey.export({ type: 'pkcs8', format: 'pem' });
   return { certificate: made.toString(), key };
 }
 

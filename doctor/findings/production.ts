@@ -1,7 +1,6 @@
 /** The items of docs/production.md that a cluster can report. `doctor --production` adds them. */
 import { counted } from '../../base/text/counted.ts';
 import type { NodeSetup } from '../../protocol/admin/types.ts';
-import type { Facts } from '../facts.ts';
 import { listed, nodesText } from '../finding.ts';
 import type { Check, Finding } from '../finding.ts';
 import { listenersUnsafe } from './access.ts';
@@ -123,7 +122,7 @@ const domainsFew: Check = ({ failureDomains, nodes }) => {
   ];
 };
 
-const backupMissing: Check = ({ tiering, statusProblem }: Facts) =>
+const backupMissing: Check = ({ tiering, statusProblem }) =>
   when(statusProblem === null && tiering?.isEnabled !== true, {
     severity: 'warning',
     what: 'The cluster has no backup',

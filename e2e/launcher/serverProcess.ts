@@ -28,7 +28,7 @@ export class ServerProcess {
   readonly #logStart: number;
   #wasStopped = false;
 
-  constructor(command: readonly string[], logFile: string, env: NodeJS.ProcessEnv = process.env) {
+  constructor(command: readonly string[], logFile: string, env = process.env) {
     const [program = '', ...args] = command;
     const log = fs.openSync(logFile, 'a');
     this.logFile = logFile;

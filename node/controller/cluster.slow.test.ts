@@ -168,7 +168,7 @@ describe('failover', () => {
   test('R3: with fewer than F members it waits, and continues when one returns', async () => {
     const scenario = await Scenario.start({});
     await scenario.write(5);
-    const [one, two] = scenario.followers() as [never, never];
+    const [one, two] = scenario.followers() as [Machine, Machine];
     await scenario.cluster.run(100);
     scenario.cluster.kill(scenario.leader());
     scenario.cluster.kill(one);

@@ -212,7 +212,7 @@ export class Connection implements StreamHandlers {
   }
 
   #sniff(chunk: Uint8Array): void {
-    let bytes: Uint8Array = chunk;
+    let bytes = chunk;
     if (this.#first.length > 0) {
       bytes = new Uint8Array(this.#first.length + chunk.length);
       bytes.set(this.#first);

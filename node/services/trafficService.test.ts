@@ -15,7 +15,7 @@ async function describeAs(certificateName: string) {
   const { shared } = node.clients.servers.get(node.cluster.machines[0]!)!;
   const peer = { remoteAddress: 'client:1', security: { certificateName } };
   const own = { listener: null, resumed: jest.fn(), slowed: jest.fn() };
-  return await node.wait(shared.services.traffic.describe(shared.principalOf(peer as never, own)));
+  return await node.wait(shared.services.traffic.describe(shared.principalOf(peer, own)));
 }
 
 async function countsOf(name: string) {

@@ -105,6 +105,7 @@ async function listScenarios(): Promise<ScenarioKind[]> {
 
 /** The other end of a `SeedWorker`. */
 async function serve({ bug, trace }: Command): Promise<void> {
+  // eslint-disable-next-line @typescript-eslint/no-unsafe-class-instance-assignment -- it inherits from EventEmitter, which its type does not say
   const messages = on(process, 'message', { close: ['disconnect'] });
   await installNativeCrc32c(SILENT);
   const assertPlanted = plant(bug?.changes ?? []);

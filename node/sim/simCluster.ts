@@ -50,7 +50,7 @@ export function timingWith(sessionTimeout: string): NodeTiming {
 }
 
 /** The times of a real node with default settings. */
-export const SIM_TIMING: NodeTiming = timingOf(resolveConfig({ argv: [], env: {} }).settings);
+export const SIM_TIMING = timingOf(resolveConfig({ argv: [], env: {} }).settings);
 
 /** The machines whose addresses are given to every node, if all nodes get the same. */
 const JOIN_COUNT = 3;

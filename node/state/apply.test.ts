@@ -4,7 +4,7 @@ import { logIndex, nodeId, offset, segmentId } from '../../base/units.ts';
 import type { LogIndex } from '../../base/units.ts';
 import { applyCommand } from './apply.ts';
 import { encodeSnapshot } from './codec/snapshotCodec.ts';
-import type { Command, OffsetChange, OpenPlan, StandaloneCommit } from './commands.ts';
+import type { Command, OffsetChange, StandaloneCommit } from './commands.ts';
 import { checkInvariants } from './invariants.ts';
 import { MutableMetadata } from './mutableMetadata.ts';
 import {
@@ -65,7 +65,7 @@ const closeSecond = close(2, {
   replicas: places(2, 3, 1),
   next: plan(3, 3, 1, 2),
 });
-const recovered = (epoch: number, nodes: number[], next: OpenPlan = plan(2, 2, 3, 4)): Command =>
+const recovered = (epoch: number, nodes: number[], next = plan(2, 2, 3, 4)): Command =>
   close(1, { expected: { state: 'RECOVERING', epoch }, replicas: places(...nodes), next });
 const replace = (from: number[], to: number[]): Command => ({
   type: 'ReplaceReplicas',

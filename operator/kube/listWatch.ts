@@ -157,7 +157,7 @@ export class ListWatch {
     if (this.#isStopped) return;
     if (!isKubeError(error)) throw error;
     // Also for 403: without the permission, the operator works without this kind.
-    if (isKubeError(error, 404) || (this.isOptional && isKubeError(error, 403))) {
+    if (error.status === 404 || (this.isOptional && error.status === 403)) {
       this.#refusals += 1;
       if (this.#refusals === 1) await this.#recheck();
       else if (this.isOptional) await this.#absent(error);

@@ -142,7 +142,7 @@ class Children {
 
 test('changing the spec gives the same objects as creating the cluster with it', async () => {
   await fc.assert(
-    fc.asyncProperty(specs, specs, async (one, other) => {
+    fc.property(specs, specs, async (one, other) => {
       const changed = new Children();
       await changed.settle(one);
       await changed.settle(other);

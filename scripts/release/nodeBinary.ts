@@ -10,7 +10,7 @@ import { sha256 } from './artifacts.ts';
 export const NODE_CHECKSUMS = path.join(import.meta.dirname, 'node.sha256');
 
 /** @throws {Error} unless the file is one of the pinned binaries. */
-export function checkNodeBinary(file: string, checksums: string = NODE_CHECKSUMS): void {
+export function checkNodeBinary(file: string, checksums = NODE_CHECKSUMS): void {
   const pinned: readonly string[] = fs.readFileSync(checksums, 'utf8').match(/^\w{64}/gm) ?? [];
   const actual = sha256(fs.readFileSync(file));
   if (pinned.includes(actual)) return;

@@ -2,6 +2,7 @@ import { expect, test } from '@jest/globals';
 import { SILENT } from '../../../base/system/log.ts';
 import { ManualClock } from '../../../base/testing/manualClock.ts';
 import { nodeId } from '../../../base/units.ts';
+import type { Metadata } from '../../state/types.ts';
 import { DiskRanks } from './diskRanks.ts';
 import { SLOW_AFTER_MS } from './slowDisks.ts';
 
@@ -13,7 +14,7 @@ test.each([
   const health = { degraded: (id: number) => (id === 1 ? ({ symptom } as never) : null) };
   const facts = { of: (id: number) => ({ syncMs: id === 1 ? 500 : 1 }) as never };
   const ranks = new DiskRanks({ clock, logger: SILENT, health }, facts);
-  const metadata = { nodes: new Map([1, 2, 3].map((id) => [id, {}])) } as never;
+  const metadata = { nodes: new Map([1, 2, 3].map((id) => [id, {}])) } as unknown as Metadata;
   for (const atMs of [0, SLOW_AFTER_MS]) clock.setTimer(atMs, () => ranks.pass(metadata));
   clock.run();
   expect(ranks.isSlow(nodeId(1))).toBe(isSlow);

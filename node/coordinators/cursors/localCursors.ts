@@ -6,7 +6,6 @@
  *   seal, so its successor has that offset by the time it leads.
  * - Offsets are committed after delivery, so a crash can cause duplicates.
  */
-import type { Timer } from '../../../base/system/clock.ts';
 import { isWalrusError } from '../../../base/errors.ts';
 import { nodeId, offset } from '../../../base/units.ts';
 import type { SegmentId } from '../../../base/units.ts';
@@ -169,7 +168,7 @@ export class LocalCursors {
     const owned = this.#owned.get(keyOf(segment));
     if (owned?.segment.segmentId !== segment.segmentId) return;
     await new Promise<void>((resolve) => {
-      const timer: Timer = this.#services.context.clock.setTimer(DRAIN_MS_MAX, resolve);
+      const timer = this.#services.context.clock.setTimer(DRAIN_MS_MAX, resolve);
       owned.cursor.close(() => {
         timer.cancel();
         resolve();

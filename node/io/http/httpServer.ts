@@ -97,7 +97,7 @@ function answer(response: Response, { isOk, reasons }: Check): void {
 
 /** Errors of Express itself (a malformed URL) carry a status of their own. */
 function statusOf(error: unknown): number {
-  const status: unknown =
+  const status =
     typeof error === 'object' && error !== null && 'status' in error ? error.status : undefined;
   return typeof status === 'number' && status >= 400 && status < 500 ? status : 500;
 }

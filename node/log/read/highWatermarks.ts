@@ -157,9 +157,7 @@ export class HighWatermarks {
       await this.#attempt(pending, { isAfterBarrier, timeoutMs: leftMs() });
       pending = pending.filter((query) => this.#isPending(query));
       if (pending.length === 0 || leftMs() <= pauseMs) break;
-      const barrier: Promise<boolean> | null = isAfterBarrier
-        ? null
-        : within(clock, leftMs(), this.#router.barrier());
+      const barrier = isAfterBarrier ? null : within(clock, leftMs(), this.#router.barrier());
       if ((await barrier?.catch(unavailable)) === true) isAfterBarrier = true;
       else await sleep(clock, pauseMs);
     }

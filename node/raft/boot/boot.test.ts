@@ -26,12 +26,7 @@ function configuration(
 }
 const NONE = configuration([], [], [0, 0]);
 
-function confirm(
-  admission: Admission,
-  by: number,
-  known: IndexedConfiguration = NONE,
-  atMs = 0,
-): void {
+function confirm(admission: Admission, by: number, known = NONE, atMs = 0): void {
   admission.answered(idOf(by), { process: 'p', refusal: null, configuration: known }, atMs);
 }
 

@@ -4,7 +4,7 @@
  * here, and costs elsewhere: in a worker thread, or on the way to the object store.
  */
 import { assert } from '../../../base/assert.ts';
-import type { Clock, Timer } from '../../../base/system/clock.ts';
+import type { Clock } from '../../../base/system/clock.ts';
 import { MIB } from '../../../base/units.ts';
 import { FLOOR_BYTES, WindowSize } from './windowSize.ts';
 
@@ -151,7 +151,7 @@ export class Window {
     const overdueMs = last
       ? Math.max(OVERDUE.msMin, OVERDUE.factor * last.tookMs)
       : OVERDUE.firstMs;
-    const expiry: Timer = clock.setTimer(overdueMs, release);
+    const expiry = clock.setTimer(overdueMs, release);
     countAs(Math.max(bytes, last?.batchBytes ?? 0));
     return {
       bytes,

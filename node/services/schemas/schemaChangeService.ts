@@ -15,7 +15,6 @@ import type {
   SchemaVersion,
 } from '../../../base/schemas/types.ts';
 import { quoted } from '../../../base/text/quoting.ts';
-import type { LogIndex } from '../../../base/units.ts';
 import { onCluster } from '../../security/guard.ts';
 import type { Audited } from '../../security/guard.ts';
 import type { Principal, RequestName } from '../../security/principal.ts';
@@ -307,7 +306,7 @@ export class SchemaChangeService extends Service {
     principal: Principal,
     subject: string,
     change: SubjectChange,
-    readAt: LogIndex = this.#registry.metadata.lastApplied,
+    readAt = this.#registry.metadata.lastApplied,
   ): Promise<ApplyValue> {
     const isExempt = change.type === 'Import' || this.guard.permits(principal, ADMINISTER);
     const owner = isExempt

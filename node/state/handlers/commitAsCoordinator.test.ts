@@ -1,7 +1,6 @@
 /** CommitAsCoordinator: the positions of groups with members. */
 import { beforeEach, expect, test } from '@jest/globals';
 import { logIndex, nodeId, offset } from '../../../base/units.ts';
-import type { LogIndex } from '../../../base/units.ts';
 import type { ApplyResult } from '../applyResult.ts';
 import type { CoordinatorCommit } from '../commands.ts';
 import { TestCluster, createTopic, place, plan } from '../testing/fixture.ts';
@@ -49,7 +48,7 @@ test('stores offset metadata and deletes offsets, but only for the coordinator',
 });
 
 test('a late or duplicate commit changes nothing that was committed since', () => {
-  const since: LogIndex = cluster.state.lastApplied;
+  const since = cluster.state.lastApplied;
   const late = [commitTo(5, { since }), commitTo(7, { since })]; // in one command, in their order
   expect(apply(...late)).toMatchObject({ value: { refused: [] } });
   const deletion = commitTo(null);

@@ -22,7 +22,7 @@ import type { ByteRange } from '../read/seek.ts';
 import type { StorageContext } from '../storageContext.ts';
 
 /** A slice is part of a group, so appends wait for it. */
-export const SLICE_BYTES: number = MIB;
+export const SLICE_BYTES = MIB;
 /** Each piece that is not zero already is one write. */
 const PIECE_BYTES = ZEROS.length;
 

@@ -158,7 +158,7 @@ function isGone(absence: Absence): boolean {
 }
 
 function strandedOf({ places, observed }: Situation): readonly Stranded[] {
-  return places.flatMap((place: Place) => {
+  return places.flatMap((place) => {
     const { ordinal, pod, member } = place;
     const absence = absenceOf(observed, place);
     if (pod === null || member === null || member.isAlive || absence === null) return [];
