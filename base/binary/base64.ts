@@ -1,21 +1,22 @@
 /** Base64 (RFC 4648, section 4), strictly: with its padding, and without anything between. */
 import { WalrusError } from '../errors.ts';
 
-declare function btoa(binary: string): string;
-declare function atob(base64: string): string;
+const INVALID = 'Cannot read base64: it has invalid characters or padding';
 
-/** For short values: the bytes pass through a text. */
+/** Encodes bytes, with padding. */
 export function toBase64(bytes: Uint8Array): string {
-  let binary = '';
-  for (const byte of bytes) binary += String.fromCharCode(byte);
-  return btoa(binary);
+  return bytes.toBase64();
 }
 
 /** @throws {WalrusError} MALFORMED unless `text` is what `toBase64` returns for some bytes. */
 export function fromBase64(text: string): Uint8Array<ArrayBuffer> {
-  if (text.length % 4 === 0 && /^[A-Za-z0-9+/]*={0,2}$/.test(text)) {
-    const bytes = Uint8Array.from(atob(text), (character) => character.charCodeAt(0));
-    if (toBase64(bytes) === text) return bytes;
+  let bytes: Uint8Array<ArrayBuffer>;
+  try {
+    bytes = Uint8Array.fromBase64(text, { lastChunkHandling: 'strict' });
+  } catch (cause) {
+    throw new WalrusError('MALFORMED', INVALID, { cause });
   }
-  throw new WalrusError('MALFORMED', 'Cannot read base64: it has invalid characters or padding');
+  // Even the strict decoder skips white space.
+  if (text.length !== 4 * Math.ceil(bytes.length / 3)) throw new WalrusError('MALFORMED', INVALID);
+  return bytes;
 }

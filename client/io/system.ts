@@ -2,6 +2,7 @@
 import * as crypto from 'node:crypto';
 import * as dns from 'node:dns';
 import * as zlib from 'node:zlib';
+import { WalrusError } from '../../base/errors.ts';
 import { parseAddress } from '../../base/net/address.ts';
 import type { Clock, Timer } from '../../base/system/clock.ts';
 import { installCrc32c } from '../../base/binary/crc32c.ts';
@@ -62,6 +63,11 @@ export function systemWorld(tls: TlsOptions | null = null): ClientWorld {
 
 /** The real environment, for a caller that provides the options of node:tls itself. */
 export function securedWorld(secure: Pick<ClientTls, 'to'> | null): ClientWorld {
+  // npm only warns about `engines`. Bun and Deno report other versions, so this tests a feature.
+  if (!Object.hasOwn(Uint8Array, 'fromBase64')) {
+    const message = `Walrus needs Node.js 26 or newer, and this is ${process.version}`;
+    throw new WalrusError('UNSUPPORTED_VERSION', message);
+  }
   const clock = new SystemClock();
   const hosts = new HostAddresses(dns.lookup, clock);
   const lookup = hosts.lookupFor(() => undefined);

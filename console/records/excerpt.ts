@@ -12,7 +12,7 @@ export function shownText(text: string): string {
 
 /** The index of the first match; -1 without one. */
 export function indexOf(text: string, { search = '', matchCase }: Search): number {
-  const literal = search.replace(/[$()*+.?[\\\]^{|}]/g, '\\$&');
+  const literal = RegExp.escape(search);
   return search === '' ? -1 : text.search(new RegExp(literal, matchCase === 'true' ? '' : 'i'));
 }
 
