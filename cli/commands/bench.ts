@@ -32,7 +32,7 @@ const SCHEDULE_NOTE =
 const TIMER_NOTE =
   'Timers have 1 ms resolution. A record sent early counts from its actual send time. Timer lateness is included in the corrected latencies and also reported separately.';
 const RUNTIME_NOTE =
-  'Unlike a program that uses the library, this command tunes the garbage collector, which can double high read rates. For the same effect, start Node.js with `--heap-growing-percent=300` and, on version 24, `--external-memory-accounted-in-global-limit`.';
+  'Unlike a program that uses the library, this command tunes the garbage collector, which can double high read rates. For the same effect, start Node.js with `--heap-growing-percent=300` and `--external-memory-accounted-in-global-limit`.';
 const JSON_NOTE =
   '`--json` prints one object with `mode`, `topic`, `records`, `bytes`, `seconds`, `recordsPerSecond`, `megabytesPerSecond`, `latencyMs`, `uncorrectedLatencyMs`, `targetRate`, `isRateReached` and `warmUpRecords`. Latencies have `p50`, `p90`, `p99`, `p999` and `max`. Fields that do not apply are null. Only values count as bytes, and a megabyte is 1,000,000 bytes.';
 

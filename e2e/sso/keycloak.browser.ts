@@ -121,6 +121,13 @@ beforeAll(async () => {
 
 const site = new Site();
 
+async function restartWith(extra: string[]): Promise<void> {
+  const { cluster } = site;
+  await Promise.all(cluster.nodes.map((node) => node.kill()));
+  for (const node of cluster.nodes) cluster.startNode(node, { extra });
+  await cluster.waitUntilReady();
+}
+
 beforeAll(async () => {
   const { cluster } = site;
   await administer('POST', '', {
@@ -135,6 +142,7 @@ beforeAll(async () => {
     await administer('POST', '/corp/clients', JSON.parse(client));
   for (const name of ['payments-eu', 'payments-us', 'salaries'])
     await site.api('POST /topics', { name });
+  await restartWith(['--access-control', 'log']); // ACLs are rejected while it is off
   const env = { ...process.env, WALRUS_ADDR: cluster.addresses.join() };
   for (const [, line = ''] of manual().matchAll(/^walrus (.*)/gm))
     await run(process.execPath, [WALRUS, ...line.replaceAll("'", '').split(' ')], {
@@ -144,9 +152,7 @@ beforeAll(async () => {
   extra.push(...writeAdminToken(directory));
   for (const [, name = '', value = ''] of manual().matchAll(/^export WALRUS_(\w+)='([^']*)'/gm))
     extra.push(`--${name.toLowerCase().replaceAll('_', '-')}`, value);
-  await Promise.all(cluster.nodes.map((node) => node.kill()));
-  for (const node of cluster.nodes) cluster.startNode(node, { extra });
-  await cluster.waitUntilReady();
+  await restartWith(extra);
   stops.push(await startNginx(directory, blocks('nginx').join('')));
 }, START_MS_MAX);
 
