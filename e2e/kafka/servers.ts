@@ -50,6 +50,7 @@ export async function startWalrus(
   segmentRecords: number,
   { count = NODES, spareCount = 0, settings = [], autoCreate = true }: Variant = {},
 ): Promise<Cluster> {
+  const isSecured = settings.join(' ').includes('--access-control on');
   const cluster = await Cluster.start({
     nodesCount: count,
     spareCount,
@@ -59,12 +60,12 @@ export async function startWalrus(
       autoCreate ? ['--auto-create-topics'] : [],
       // An overloaded host must not look like a node failure. Kafka's default is 9 seconds.
       ['--session-timeout', '10s'],
-      settings.includes('--access-control') ? writeAdminToken(directory) : [],
+      isSecured ? writeAdminToken(directory) : [],
       settings,
     ].flat(),
   });
   // The admin API would need a token. A new cluster also reaches its level unasked, a little later.
-  if (settings.includes('--access-control')) return cluster;
+  if (isSecured) return cluster;
   await reachLevel(cluster).catch(async (error: unknown) => {
     await cluster.end();
     throw error;

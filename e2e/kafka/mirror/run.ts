@@ -225,7 +225,8 @@ class Migration {
 
 /** Runs the stages until one fails. */
 export async function runMirror(run: Run): Promise<void> {
-  const cluster = await startWalrus(run.directory, SEGMENT_RECORDS, { count: 3 });
+  const settings = ['--access-control', 'log']; // ACLs cannot be imported while it is off
+  const cluster = await startWalrus(run.directory, SEGMENT_RECORDS, { count: 3, settings });
   run.onEnd(() => cluster.end());
   const [broker] = await startKafka(run.directory, run.installed.java, await securedBroker(run));
   const sides = new Sides(run, assertDefined(broker, 'There is a broker'), cluster);
