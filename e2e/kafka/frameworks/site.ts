@@ -78,7 +78,8 @@ export class Site {
 
   /** Starts an idempotent producer of lines. A line with a tab has a key before it. */
   producer(servers: string, topic: string): ClientProcess {
-    const command = ['kcat', '-P', '-b', servers, '-t', topic, '-K', '\t'];
+    // Without -E, kcat exits once each broker has been down, even if others are back by then.
+    const command = ['kcat', '-P', '-E', '-b', servers, '-t', topic, '-K', '\t'];
     const configs = ['-X', 'enable.idempotence=true', '-X', 'batch.num.messages=100'];
     return new ClientProcess([...command, ...configs], this.file('kcat.log'), () => undefined);
   }

@@ -135,7 +135,7 @@ async function countsExactly(site: Site): Promise<string> {
   } finally {
     clearInterval(feeding);
   }
-  await producer.finish();
+  expectEqual('the exit code of kcat', await producer.finish(), 0);
   await app.countsOnce(rounds);
   return `${rounds * WORDS.length} updates, each once, through four node kills and a crash`;
 }
