@@ -131,7 +131,9 @@ async function deletionProbes(side: Side, name: string): Promise<[string, Probe[
   ];
 }
 
-function randomAcl(random: SeededRandom): NonNullable<Request<'CreateAcls'>['creations']>[number] {
+type Creation = NonNullable<Request<'CreateAcls'>['creations']>[number];
+
+function randomAcl(random: SeededRandom): Creation {
   const resourceType = pick(random, [RESOURCES.topic, ...Object.values(RESOURCES)]);
   const resourceName =
     resourceType === RESOURCES.cluster ? CLUSTER_NAME : pick(random, ['*', ...TOPICS]);
@@ -148,10 +150,17 @@ function randomAcl(random: SeededRandom): NonNullable<Request<'CreateAcls'>['cre
   };
 }
 
+/** Names anonymous clients too: unlike in Kafka, allowing `*` does not cover them. */
+function withAnonymous(acl: Creation): Creation[] {
+  const isForAll = acl.principal === 'User:*' && acl.permissionType === EFFECTS.allow;
+  return isForAll ? [acl, { ...acl, principal: 'User:ANONYMOUS' }] : [acl];
+}
+
 /** Returns the decision for each request. */
 export async function observeAcls(side: Side, seed: number): Promise<Map<string, string>> {
   const random = new SeededRandom(seed);
-  const creations = Array.from({ length: between(random, 20, 200) }, () => randomAcl(random));
+  const acls = Array.from({ length: between(random, 20, 200) }, () => randomAcl(random));
+  const creations = acls.flatMap(withAnonymous);
   await side.send('DeleteAcls', 3, { filters: [ALL_ACLS] });
   await side.send('CreateAcls', 3, { creations });
   const doomed = CLIENTS.map((_, at) => `${pick(random, TOPICS)}-${seed}-${at}`);
