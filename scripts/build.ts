@@ -13,7 +13,7 @@ const DEV = path.join(DIST, 'cli', 'dev');
 
 // What was compiled before may have no source any more.
 removeCompiled(DIST);
-const tsc = path.join(ROOT, 'node_modules', '@typescript', 'native', 'bin', 'tsc');
+const tsc = path.join(ROOT, 'node_modules', 'typescript', 'bin', 'tsc6');
 execFileSync(process.execPath, [tsc, '-p', 'tsconfig.build.json'], { cwd: ROOT, stdio: 'inherit' });
 keepDeclarations(DIST, entries());
 // For loaders that cannot require an ES module, such as Jest's. Node.js and bundlers take the

@@ -110,7 +110,8 @@ function packageFiles(root: string, folders: readonly string[], platform: Platfo
 function program(root: string, version: string): TarEntry[] {
   const compiled = fs.mkdtempSync(path.join(os.tmpdir(), 'walrus-image-'));
   try {
-    const tsc = path.join(root, 'node_modules', '@typescript', 'native', 'bin', 'tsc');
+    // TypeScript 7 is a native program, and a cross build installs the target's packages.
+    const tsc = path.join(root, 'node_modules', 'typescript', 'bin', 'tsc6');
     const args = ['-p', 'tsconfig.build.json', '--outDir', compiled, '--declaration', 'false'];
     execFileSync(process.execPath, [tsc, ...args], { cwd: root, stdio: ['ignore', 2, 2] });
     execFileSync(process.execPath, ['scripts/image/bundleDev.ts', compiled], {

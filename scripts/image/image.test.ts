@@ -96,7 +96,7 @@ describe('the Dockerfile', () => {
   });
 
   testInFull('is given everything that is compiled, by .dockerignore', () => {
-    const tsc = path.join(ROOT, 'node_modules', '@typescript', 'native', 'bin', 'tsc');
+    const tsc = path.join(ROOT, 'node_modules', 'typescript', 'bin', 'tsc6');
     const list = [tsc, '-p', path.join(ROOT, 'tsconfig.build.json'), '--listFilesOnly'];
     const files = execFileSync(process.execPath, list, { encoding: 'utf8' }).trim().split('\n');
     const own = files
