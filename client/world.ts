@@ -26,6 +26,8 @@ export interface ClientWorld {
   readonly readText?: (file: string) => Promise<string>;
   /** Logs a problem that the application has no callback for. */
   readonly warn?: (message: string, error?: unknown) => void;
+  /** Whether a stream, which reads ahead, has made the current call. */
+  readonly isCalledByStream?: () => boolean;
   readonly tracer?: Tracer;
 }
 

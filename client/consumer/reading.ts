@@ -23,12 +23,14 @@ import type { Fetched } from './fetchAhead.ts';
 import type { PartitionSelector } from './pauses.ts';
 import { PutBacks } from './putBacks.ts';
 import type { SenderContext } from '../producer/partitionSender.ts';
+import { StreamGuard } from './streamGuard.ts';
 import { traceReceived } from './traceReceived.ts';
 import { keyOf, nameOf, readPartition } from './readPartition.ts';
 import type { ReadPartition } from './readPartition.ts';
 
 export interface ReadingSettings extends FetchSettings, Deserializers, AbortOptions {
   readonly group?: string;
+  readonly autoCommit?: boolean;
   readonly onSkipped?: (skipped: SkippedRecords) => unknown;
   /** Called when a position has moved without a record. */
   readonly onPassed?: (() => void) | undefined;
@@ -63,6 +65,7 @@ export class Reading {
   readonly #context: SenderContext;
   readonly #options: ReadingSettings;
   readonly #deserializers: Deserializers;
+  readonly #streamGuard: StreamGuard;
   readonly #partitions: ReadPartition[] = [];
   readonly #cursors = new Map<string, Cursor>();
   readonly ahead: FetchAhead;
@@ -86,6 +89,7 @@ export class Reading {
     this.#options = options;
     const { clock } = context.world;
     this.#deserializers = retryingOutages(options, { clock, isStopped: () => this.#isStopped });
+    this.#streamGuard = new StreamGuard(context.world, options);
     this.putBacks = new PutBacks(context.world);
     this.barrier = new CommitBarrier(context, options.group);
     this.ahead = new FetchAhead(
@@ -275,6 +279,7 @@ export class Reading {
         hand.cursor.position = batch.nextOffset;
         yield batch;
         if (loop !== this.#loop) return;
+        this.#streamGuard.checkRequest();
         this.#finishCurrent(hand);
       }
     } finally {
@@ -300,6 +305,7 @@ export class Reading {
         hand.cursor.position = (record.offset + 1) as Offset;
         yield record;
         if (loop !== this.#loop) return;
+        this.#streamGuard.checkRequest();
         hand.start = (record.offset + 1) as Offset;
         this.#finishCurrent(hand);
       }
@@ -349,6 +355,7 @@ export class Reading {
   }
 
   #beginLoop(): number {
+    this.#streamGuard.beginLoop();
     this.#release();
     this.#repeatUnsafe();
     this.#loop += 1;

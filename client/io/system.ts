@@ -16,6 +16,7 @@ import { CHANNEL_TRACER } from './channelTracer.ts';
 import { ClientTls } from './clientTls.ts';
 import { loadEncoder } from './encoders.ts';
 import { runtimeRequire } from './nativeModules.ts';
+import { isCalledByStream } from './streamCaller.ts';
 import { TcpConnection } from './tcpConnection.ts';
 
 // In this module, so that every program with a client can read compressed records.
@@ -80,6 +81,7 @@ export function securedWorld(secure: Pick<ClientTls, 'to'> | null): ClientWorld 
       error === undefined
         ? console.error('walrus: %s', message)
         : console.error('walrus: %s:', message, error),
+    isCalledByStream,
     tracer: CHANNEL_TRACER,
     scram: scramMathOf(crypto),
     allocate: (sizeBytes) => new Uint8Array(Buffer.allocUnsafeSlow(sizeBytes).buffer),
