@@ -1,11 +1,11 @@
-/** The images of released versions, built once on a machine. */
+/** The images of released versions, each built once, with its own packages and Node.js. */
 import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { cacheRoot } from '../../scripts/tools/cache.ts';
 import { run } from '../../scripts/tools/commands.ts';
 import type { LocalCluster } from '../kube/cluster.ts';
-import { unpack } from '../upgrade/released.ts';
+import { unpackSource } from '../upgrade/released.ts';
 
 const BUILD_MS_MAX = 300_000;
 
@@ -16,9 +16,10 @@ export async function loadReleasedImage(kube: LocalCluster, commit: string): Pro
   if (!fs.existsSync(archive)) {
     const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'walrus-released-'));
     try {
-      unpack(commit, folder);
-      const args = ['scripts/image/main.ts', '--out', `${archive}.new`, '--name', name];
-      await run(process.execPath, args, { cwd: folder, timeoutMs: BUILD_MS_MAX });
+      unpackSource(commit, folder);
+      // The script first installs what the release's lock file names.
+      const args = ['run', 'image', '--', '--out', `${archive}.new`, '--name', name];
+      await run('npm', args, { cwd: folder, timeoutMs: BUILD_MS_MAX });
       fs.renameSync(`${archive}.new`, archive);
     } finally {
       fs.rmSync(folder, { recursive: true });

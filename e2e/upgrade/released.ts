@@ -62,11 +62,16 @@ export async function loadEarlierClients(folder: string): Promise<EarlierClients
 
 /** Writes parts of a commit into a folder, or all of it, with the packages of this checkout. */
 export function unpack(commit: string, folder: string, parts: readonly string[] = []): void {
+  unpackSource(commit, folder, parts);
+  fs.symlinkSync(path.join(ROOT, 'node_modules'), path.join(folder, 'node_modules'));
+}
+
+/** As `unpack`, without any packages. */
+export function unpackSource(commit: string, folder: string, parts: readonly string[] = []): void {
   const options = { cwd: ROOT, maxBuffer: 2 ** 28 };
   const archive = spawnSync('git', ['archive', commit, ...parts], options);
   if (archive.status !== 0) throw new Error(archive.stderr.toString());
   fs.mkdirSync(folder, { recursive: true });
   const unpacked = spawnSync('tar', ['-x', '-C', folder], { input: archive.stdout });
   if (unpacked.status !== 0) throw new Error(unpacked.stderr.toString());
-  fs.symlinkSync(path.join(ROOT, 'node_modules'), path.join(folder, 'node_modules'));
 }
