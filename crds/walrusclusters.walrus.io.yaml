@@ -90,7 +90,8 @@ spec:
                     For fewer hosts, use placement.allowSharedHosts instead
                 - rule: "!has(self.grants) || size(self.grants) == 0 || (has(self.security) && has(self.security.accessControl) &&
                     self.security.accessControl == 'Enforced')"
-                  message: "grants need security.accessControl: Enforced, which keeps the namespaces apart"
+                  message: "grants need security.accessControl: Enforced in the spec, even if that is the default. It keeps the namespaces
+                    apart"
                 - rule: "!has(self.config) || !has(self.config.schemaRegistry) || !self.config.schemaRegistry || !has(self.listeners) ||
                     !has(self.listeners.external) || self.listeners.external.all(each, each.port != 8081)"
                   message: no listener can have the port 8081 while config.schemaRegistry is on
@@ -98,7 +99,7 @@ spec:
                     (has(it.security.tls) && it.security.tls != 'Disabled'))) || (has(self.security) &&
                     (has(self.security.tls) && (has(self.security.tls.clients) && self.security.tls.clients !=
                     'Disabled')))"
-                  message: "a listener with tls needs security.tls.clients: Optional or Required"
+                  message: "a listener with tls needs security.tls.clients: Optional or Required in the spec, even if that is the default"
                 - rule: "!(has(self.listeners) && has(self.listeners.external) && self.listeners.external.exists(it, has(it.security) &&
                     (has(it.security.clientCertificates) && it.security.clientCertificates != 'Disabled') &&
                     !has(it.security.clientCaSecretName))) || (has(self.security) && ((has(self.security.tls) &&

@@ -154,9 +154,11 @@ test("a listener gets its own client CA, and the proxy outlives the nodes' resta
     clientCertificates: 'Required',
     clientCaSecretName: 'partners-ca',
   };
-  await walrus.patch({
-    listeners: { external: [{ name: 'partners', type: 'ClusterIP', security }] },
-  });
+  const listeners = { external: [{ name: 'partners', type: 'ClusterIP', security }] };
+  await expect(walrus.patch({ listeners })).rejects.toThrow(
+    'needs security.tls.clients: Optional or Required in the spec',
+  );
+  await walrus.patch({ listeners, security: { tls: { clients: 'Required' } } });
   await walrus.replaced(before);
   await walrus.whole();
   await produce('restarted');

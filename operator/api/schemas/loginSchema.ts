@@ -92,7 +92,8 @@ export const LISTENER_NEEDS = [
       isOn('it.security.tls'),
       `has(self.security.tls) && ${isOn('self.security.tls.clients')}`,
     ),
-    message: 'a listener with tls needs security.tls.clients: Optional or Required',
+    message:
+      'a listener with tls needs security.tls.clients: Optional or Required in the spec, even if that is the default',
   },
   {
     rule: needed(
