@@ -40,6 +40,10 @@ function failingSink(): Writable {
   });
 }
 
+function failingWebSink(): WritableStream<Item> {
+  return Writable.toWeb(failingSink()) as WritableStream<Item>;
+}
+
 function collectingSink(values: string[]): Writable {
   return new Writable({
     objectMode: true,
@@ -65,11 +69,8 @@ const PIPES: [string, (reader: Reader) => Promise<void>][] = [
   ['pipeline() with a filter', (reader) => pipeline(reader, dropFirst, failingSink())],
   ['a generator that awaits first', (reader) => pipeline(afterPause(reader), failingSink())],
   ['Readable.from()', (reader) => pipeline(Readable.from(reader), failingSink())],
-  ['pipeline() into a web stream', (reader) => pipeline(reader, Writable.toWeb(failingSink()))],
-  [
-    'ReadableStream.from()',
-    (reader) => ReadableStream.from(reader).pipeTo(Writable.toWeb(failingSink())),
-  ],
+  ['pipeline() into a web stream', (reader) => pipeline(reader, failingWebSink())],
+  ['ReadableStream.from()', (reader) => ReadableStream.from(reader).pipeTo(failingWebSink())],
 ];
 
 async function committed({ admin }: Client, group: string): Promise<number> {
