@@ -1,4 +1,4 @@
-/** Node's streams on consumers that commit automatically, and the harmless cases that look alike. */
+/** Streams on consumers that commit automatically, and the harmless cases that look alike. */
 import { beforeAll, describe, expect, test } from '@jest/globals';
 import { Readable, Writable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
