@@ -58,6 +58,8 @@ const NODE = [...SETUP, ...NODE_FOLDERS, ...NO_TESTS];
 const CLUSTER = [...NODE, 'cli', 'e2e'];
 /** The upgrade suites are themselves test files, in e2e/. */
 const UPGRADE = [...CLUSTER.filter((each) => each !== ':!*.test.ts'), ':!node/*.test.ts'];
+/** Only the last release rolls, and `killedClusters` opens every release's data in one run. */
+const OLDER_RELEASE_TESTS = '^e2e/upgrade/(?!(upgrade|secured|killedClusters)[.])';
 const PRODUCT = ['.', ...NO_TESTS, ':!tla', ':!bench', ':!.ci', ':!.github', ':!scripts/ci'];
 const MODELS = ['tla', ':!tla/traces', ':!*.test.ts'];
 
@@ -155,7 +157,9 @@ export const VERIFY: readonly VerifiedSuite[] = [
   ...withInputs(
     UPGRADE,
     VERSIONS.map((version) =>
-      row(`upgrade/${version}`, 5, `TEST_RELEASE=${version} ${FULL}`, { tests: '^e2e/upgrade/' }),
+      row(`upgrade/${version}`, 5, `TEST_RELEASE=${version} ${FULL}`, {
+        tests: version === LAST_RELEASE ? '^e2e/upgrade/' : OLDER_RELEASE_TESTS,
+      }),
     ),
   ),
   ...withInputs(
