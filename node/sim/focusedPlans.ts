@@ -189,7 +189,8 @@ export const FOCUSED_BY_KIND: Readonly<Partial<Record<ScenarioKind, Partial<RunP
     partitionsPerTopic: 3,
     faultIntervalMs: { min: 100, max: 400 },
   },
-  loseHost: FOCUSED_ON_DOMAINS,
+  // Nodes that start together get well-placed voters at once. These three often share a host.
+  loseHost: { ...FOCUSED_ON_DOMAINS, firstNodeCount: 3 },
   rollingVersion: {
     nodeCount: 3,
     isFiveFold: false,

@@ -43,6 +43,8 @@ export const DISK_LOSSES: readonly FaultKind[] = ['loseDisk', 'rollBackDisk', 'r
 
 export interface RunPlan {
   readonly nodeCount: number;
+  /** How many of them form the cluster before the others join. Default: all. */
+  readonly firstNodeCount?: number;
   readonly moves?: { readonly costFactor: number };
   readonly topicCount: number;
   readonly partitionsPerTopic: number;

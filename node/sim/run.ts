@@ -301,7 +301,7 @@ class SimRun {
       const random = this.#random.fork();
       await beginByOperator(this.#cluster, { clusterId: CLUSTER_ID, random, withinMs });
     } else {
-      await this.#cluster.startAll(withinMs);
+      await this.#cluster.startAll(withinMs, this.#plan.firstNodeCount);
     }
     if (
       needsLevel(this.#plan) ||

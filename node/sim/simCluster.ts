@@ -81,6 +81,9 @@ function collidingHash(): number {
   return 0;
 }
 
+/** Long enough for a new cluster to promote its learners. */
+const VOTERS_CHOSEN_MS = 2000;
+
 const CALM: ClusterConfig = {
   metadataVoters: 3,
   maxSegmentEntries: 1_000_000,
@@ -231,10 +234,20 @@ export class SimCluster {
     this.#onEnded.push(listener);
   }
 
-  /** Starts every machine; the first one creates the cluster. */
-  async startAll(withinMs = 20_000): Promise<void> {
-    for (const machine of this.machines) this.start(machine);
-    await this.runUntil(() => this.machines.every((machine) => machine.isServing), withinMs);
+  /**
+   * Starts every machine; the first one creates the cluster.
+   * @param firstCount - How many of them serve and choose their voters before the others start.
+   */
+  async startAll(withinMs = 20_000, firstCount = this.machines.length): Promise<void> {
+    await this.#startTogether(this.machines.slice(0, firstCount), withinMs);
+    if (firstCount >= this.machines.length) return;
+    await this.run(VOTERS_CHOSEN_MS);
+    await this.#startTogether(this.machines.slice(firstCount), withinMs);
+  }
+
+  async #startTogether(machines: readonly Machine[], withinMs: number): Promise<void> {
+    for (const machine of machines) this.start(machine);
+    await this.runUntil(() => machines.every((machine) => machine.isServing), withinMs);
   }
 
   /** Starts a machine's process with the present content of its disk. */
