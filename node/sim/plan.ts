@@ -43,7 +43,7 @@ export const DISK_LOSSES: readonly FaultKind[] = ['loseDisk', 'rollBackDisk', 'r
 
 export interface RunPlan {
   readonly nodeCount: number;
-  /** How many of them form the cluster before the others join. Default: all. */
+  /** How many nodes form the cluster before the others join. Default: all. */
   readonly firstNodeCount?: number;
   readonly moves?: { readonly costFactor: number };
   readonly topicCount: number;
