@@ -41,6 +41,7 @@ async function hunt(planted: Failures, clean: Failures, { goal = FIND, bugs = [B
   const output = lines.join('\n').replaceAll(/ +/g, ' ');
   return {
     hasPassed,
+    missed: /^NOT FOUND: (.*)/m.exec(output)?.[1],
     row: /^Planted W1 (.*)/m.exec(output)?.[1],
     replays: output.match(/(?<=replay with: npm run sim -- ).*/g) ?? [],
   };
@@ -56,6 +57,7 @@ describe('the hunt for planted bugs', () => {
     const result = await hunt({ 2: 'Progress', 4: 'LeaseHeld' }, {});
     expect(result).toMatchObject({ hasPassed: false, replays: [] });
     expect(result.row).toContain('NOT FOUND');
+    expect(result.missed).toBe('Planted; its runs fail with Progress');
   });
 
   test.each(['LeaseHeld', 'Progress', CRASH] as const)(

@@ -79,7 +79,6 @@ export class Hunt {
     await distribute(bugs, cleanRunners, async (bug, clean) => {
       const planted = createRunner(bug.name);
       const finds = await this.#search(bug, planted, clean).finally(() => planted.stop());
-      if (finds.length === 0) this.#problems.push(`NOT FOUND: ${bug.name}`);
       const foundBy = [...new Set(finds.map(({ property }) => property))].join('+') || 'NOT FOUND';
       print(formatRow([bug.name, bug.rule, foundBy, ...this.#goal.cells(bug, finds)]));
     });
@@ -89,6 +88,7 @@ export class Hunt {
 
   async #search(bug: PlantedBug, planted: SeedRunner, clean: SeedRunner): Promise<Find[]> {
     const finds: Find[] = [];
+    const others = new Set<string>();
     for (const seed of this.#goal.seeds(bug)) {
       const task = { seed, focus: bug.focus };
       const result = await planted.run(task);
@@ -100,8 +100,11 @@ export class Hunt {
         break;
       }
       if (isFoundBy(bug, property)) finds.push({ seed, property });
+      else others.add(property);
       if (finds.length === this.#goal.findCount) break;
     }
+    const instead = others.size === 0 ? '' : `; its runs fail with ${[...others].join(', ')}`;
+    if (finds.length === 0) this.#problems.push(`NOT FOUND: ${bug.name}${instead}`);
     return finds;
   }
 

@@ -45,6 +45,11 @@ export const WITHOUT_SEAL_ASSERTION: SourceChange = {
   find: "assert(keepsCommitted, 'A clean seal never ends below what was committed');",
   replace: '',
 };
+export const WITHOUT_ERASURE_ASSERTION: SourceChange = {
+  file: 'node/storage/erasure/chunkErasure.ts',
+  find: "assert(!overlaps(pieces, owned), 'E1: the records of a replica are never zeroed');",
+  replace: '',
+};
 export const WITHOUT_SUSPENSION: SourceChange = {
   file: MANAGER,
   find: "case 'RECOVERING':\n        leader?.suspend();",

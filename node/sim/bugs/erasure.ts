@@ -1,8 +1,6 @@
 /** Planted bugs of the erasure of deleted records. */
-import { NOT_DURABLE } from './barriers.ts';
+import { NOT_DURABLE, WITHOUT_ERASURE_ASSERTION } from './barriers.ts';
 import type { PlantedBug } from './types.ts';
-
-const CHUNK_ERASURE = 'node/storage/erasure/chunkErasure.ts';
 
 export const ERASURE_BUGS: readonly PlantedBug[] = [
   {
@@ -14,15 +12,11 @@ export const ERASURE_BUGS: readonly PlantedBug[] = [
     seeds: 10,
     changes: [
       {
-        file: CHUNK_ERASURE,
+        file: 'node/storage/erasure/chunkErasure.ts',
         find: 'isFree ? address : (owners.get(address)?.end ?? null);',
         replace: 'address;',
       },
-      {
-        file: CHUNK_ERASURE,
-        find: "assert(!overlaps(pieces, owned), 'E1: the records of a replica are never zeroed');",
-        replace: '',
-      },
+      WITHOUT_ERASURE_ASSERTION,
     ],
   },
 ];

@@ -1,4 +1,5 @@
 /** Planted bugs of retention. */
+import { WITHOUT_ERASURE_ASSERTION } from './barriers.ts';
 import type { PlantedBug } from './types.ts';
 
 const RETENTION = 'node/controller/retention/retention.ts';
@@ -43,6 +44,7 @@ export const RETENTION_BUGS: readonly PlantedBug[] = [
         find: 'else state.delete(record.segmentId);',
         replace: '',
       },
+      WITHOUT_ERASURE_ASSERTION,
     ],
   },
   {
