@@ -46,6 +46,14 @@ test('the indexes of nested messages count', async () => {
   expect(await registerAll([MAP_LAST, MAP_FIRST, MAP_LAST, MAP_FIRST])).toEqual([1, 2, 1, 2]);
 });
 
+// Stored fingerprints freeze these values.
+test.each([
+  ['the indexes of nested messages', MAP_FIRST, '9b061483-7359-649e-a818-0ed7999dcd17'],
+  ['undeclared options', column(2), '570938c5-62d2-993c-f818-2a5c760c4e15'],
+])('the fingerprint of a schema with %s never changes', async (_, schema, guid) => {
+  expect(await node.get('POST /subjects/events-value/versions', schema)).toMatchObject({ guid });
+});
+
 test('a lookup by text finds a file whose map Go has moved', async () => {
   await node.register('events-value', MAP_LAST);
   expect(await node.get('POST /subjects/events-value', MAP_FIRST)).toMatchObject({ id: 1 });
