@@ -1,6 +1,7 @@
 /** When a record counts as done, for every kind of reader and loop, against real nodes. */
 import { beforeAll, beforeEach, describe, expect, test } from '@jest/globals';
-import type { Client, Consumer, Subscription } from '../index.ts';
+import type { Client } from '../index.ts';
+import { OPENS, type Reader, committed } from '../testing/groupReaders.ts';
 import { SmallCluster, take } from '../testing/smallCluster.ts';
 
 const node = new SmallCluster();
@@ -13,22 +14,10 @@ function scenario(name: string, run: (client: Client) => Promise<void>): void {
   test(name, node.program(run));
 }
 
-type Reader = Consumer | Subscription;
-type Open = (client: Client, topic: string, options?: { autoCommit: boolean }) => Promise<Reader>;
 type Loop = (reader: Reader, handle: (offset: number) => unknown) => Promise<void>;
 
 const VALUES = ['a', 'b', 'c', 'd'];
 const FAILURE = new Error('The database is down');
-const OPENS: [string, Open][] = [
-  [
-    'a standalone consumer',
-    (client, topic, more) => client.consumer({ topic, group: topic, ...more }),
-  ],
-  [
-    'a subscription',
-    (client, topic, more) => client.subscribe({ topics: [topic], group: topic, ...more }),
-  ],
-];
 /** With the first record that a failure at offset 2 puts back. */
 const LOOPS: [string, Loop, number][] = [
   [
@@ -50,10 +39,6 @@ const LOOPS: [string, Loop, number][] = [
 
 function failAtTwo(offset: number): void {
   if (offset === 2) throw FAILURE;
-}
-
-async function committed({ admin }: Client, group: string): Promise<unknown> {
-  return (await admin.listGroupOffsets(group))[0]?.offset;
 }
 
 describe.each(OPENS)('%s', (_, open) => {

@@ -2,7 +2,7 @@
 import { beforeAll, describe, expect, test } from '@jest/globals';
 import { Readable, Writable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
-import type { Client } from '../index.ts';
+import { OPENS, type Reader, committed } from '../testing/groupReaders.ts';
 import { SmallCluster, take } from '../testing/smallCluster.ts';
 
 const node = new SmallCluster();
@@ -13,24 +13,8 @@ interface Item {
   readonly value: unknown;
 }
 type Records = AsyncIterable<Item>;
-type Reader = Records & {
-  batches(): AsyncIterable<unknown>;
-  stop(): void;
-  close(): Promise<void>;
-};
-type Open = (client: Client, topic: string, options?: { autoCommit: boolean }) => Promise<Reader>;
 
 const VALUES = ['a', 'b', 'c', 'd'];
-const OPENS: [string, Open][] = [
-  [
-    'a standalone consumer',
-    (client, topic, more) => client.consumer({ topic, group: topic, ...more }),
-  ],
-  [
-    'a subscription',
-    (client, topic, more) => client.subscribe({ topics: [topic], group: topic, ...more }),
-  ],
-];
 
 /** Fails at its first write, by when a stream has buffered the other records. */
 function failingSink(): Writable {
@@ -73,10 +57,6 @@ const PIPES: [string, (reader: Reader) => Promise<void>][] = [
   ['ReadableStream.from()', (reader) => ReadableStream.from(reader).pipeTo(failingWebSink())],
 ];
 
-async function committed({ admin }: Client, group: string): Promise<number> {
-  return (await admin.listGroupOffsets(group))[0]?.offset ?? 0;
-}
-
 describe.each(OPENS)('%s', (_, open) => {
   test.each(PIPES)('rejects %s, and commits no unwritten record', (__, pipe) =>
     node.program(async (client) => {
@@ -84,7 +64,7 @@ describe.each(OPENS)('%s', (_, open) => {
       const reader = await open(client, topic);
       const failure: unknown = await pipe(reader).catch((error: unknown) => error);
       await reader.close();
-      expect(await committed(client, topic)).toBe(0);
+      expect((await committed(client, topic)) ?? 0).toBe(0);
       expect(failure).toMatchObject({
         code: 'INVALID_CONFIG',
         message: expect.stringContaining('Cannot pipe a consumer that commits automatically'),
