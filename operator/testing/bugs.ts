@@ -4,7 +4,7 @@
 import type { SourceChange } from '../../base/testing/plant.ts';
 import { CONSENT_BUGS } from './consentBugs.ts';
 import { HOST_BUGS } from './hostBugs.ts';
-import { NO_DISK_NEEDED, POOL_BUGS } from './poolBugs.ts';
+import { POOL_BUGS } from './poolBugs.ts';
 
 export type ScenarioName =
   | (typeof CONSENT_BUGS)[number]['scenario']
@@ -494,7 +494,11 @@ export const OPERATOR_BUGS: readonly OperatorBug[] = [
         find: 'if (others.some((other) => other.member !== null && !holdsReplicas(other))) {',
         replace: 'if (others.length === 0) {',
       },
-      NO_DISK_NEEDED,
+      {
+        file: 'operator/plan/volumes/lostDisk.ts',
+        find: 'return need === null ? null :',
+        replace: 'return others.length > 0 ? null :',
+      },
     ],
   },
   {

@@ -153,10 +153,10 @@ describe('planted bugs of the operator', () => {
         for (const { name } of hunts) found[name] = await hunt(name, cache);
       };
       await Promise.all([work(), work()]);
-      for (const { name, foundBy } of hunted) {
-        const properties = foundBy.map((property) => `FOUND ${property}: `).join('|');
-        expect([name, found[name]]).toEqual([name, expect.stringMatching(`^(${properties})`)]);
-      }
+      const missed = hunted.filter(
+        ({ name, foundBy }) => !foundBy.some((each) => found[name]?.startsWith(`FOUND ${each}: `)),
+      );
+      expect(missed.map(({ name }) => [name, found[name]])).toEqual([]);
     },
     HUNTS_MS_MAX,
   );

@@ -3,7 +3,7 @@ import type { SourceChange } from '../../base/testing/plant.ts';
 
 const BUDGET = 'operator/plan/replication/budget.ts';
 
-export const NO_DISK_NEEDED: SourceChange = {
+const NO_DISK_NEEDED: SourceChange = {
   file: 'operator/plan/replication/report.ts',
   find: "return risk.areOthersComplete ? null : 'other nodes lack replicas';",
   replace: 'return null;',
