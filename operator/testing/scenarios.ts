@@ -49,6 +49,8 @@ function checkEvents(world: World): void {
 }
 
 async function idle(world: World): Promise<void> {
+  // After a broken promise, writes are only a consequence.
+  check(world);
   // What was begun when it settled ends first.
   await world.run(RESTART_MS);
   // So does the first pass of a new leader, which gives the operator's user its password.
