@@ -152,3 +152,11 @@ export interface QueueFacts {
 export function isRunning({ isAlive, isReachable, hasAnswered }: NodeFacts): boolean {
   return isAlive ?? (isReachable || hasAnswered);
 }
+
+/** Whether only one link of a node stalls. If that leads to the leader, the node counts as down. */
+export function hasOneStalledLink(
+  { nodeId, status }: NodeFacts,
+  { stalledLinks = [] }: Pick<Facts, 'stalledLinks'>,
+): boolean {
+  return status?.degraded?.symptom === 'Link' && stalledLinks.some((link) => link.includes(nodeId));
+}

@@ -2,6 +2,7 @@
 import { counted } from '../../base/text/counted.ts';
 import { NO_RECORDS, rangesText } from '../../protocol/admin/replication.ts';
 import { withLaterReleases } from '../../protocol/admin/upgrade.ts';
+import { hasOneStalledLink } from '../facts.ts';
 import type { Facts, NodeFacts } from '../facts.ts';
 import { commandThere, listed, nodesText, startCommand } from '../finding.ts';
 import type { Check, Finding } from '../finding.ts';
@@ -19,19 +20,18 @@ export const nodesDown: Check = (facts) =>
       ...remedyOf(node, facts),
     }));
 
-function remedyOf(
-  node: NodeFacts,
-  { nodes, replication }: Facts,
-): Pick<Finding, 'why' | 'command'> {
+function remedyOf(node: NodeFacts, facts: Facts): Pick<Finding, 'why' | 'command'> {
+  const { nodes, replication } = facts;
   if (node.status?.isDiskLost === true) {
     return {
       why: 'Its disk is marked as lost. If `walrus cluster recover` did that and the disk still exists, start the node on it: it brings back records. Otherwise start the node on an empty one, or decommission it',
       command: startCommand(node, nodes),
     };
   }
-  if (node.hasAnswered) {
+  if (node.hasAnswered || hasOneStalledLink(node, facts)) {
+    const where = node.hasAnswered ? 'here' : 'other nodes';
     return {
-      why: 'It is reachable from here, but the metadata leader gets no heartbeats from it: check the network between the nodes',
+      why: `It is reachable from ${where}, but the metadata leader gets no heartbeats from it: check the network between the nodes`,
       command: commandThere(node, 'walrus cluster status'),
     };
   }

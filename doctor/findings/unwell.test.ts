@@ -1,5 +1,6 @@
 import { expect, test } from '@jest/globals';
 import type { Facts } from '../facts.ts';
+import { nodesDown } from './nodes.ts';
 import { linksStalled, nodesDegraded } from './unwell.ts';
 
 const MUTE = { addresses: ['n1:9091'], isReachable: true, hasAnswered: true };
@@ -31,4 +32,19 @@ test.each([
     { nodeId: 3, hasAnswered: false, ...where, ...other },
   ];
   expect(linksStalled({ nodes, stalledLinks: [[1, 3]] } as unknown as Facts)).toHaveLength(count);
+});
+
+test.each([
+  ['names the link, and advises no new disk', [[1, 3]], 1, /^It is reachable from other nodes/],
+  ['names no link once the node has died', [], 0, /unreachable from here/],
+])("after a cut of the metadata leader's link, doctor %s", (_, stalledLinks, count, why) => {
+  const where = { peerAddress: 'n:6001', clientAddress: 'n:9091', isReachable: false };
+  const status = { degraded: { symptom: 'Link' } };
+  const nodes = [
+    { nodeId: 1, isAlive: true, ...where },
+    { nodeId: 3, isAlive: false, hasAnswered: false, status, ...where },
+  ];
+  const facts = { nodes, stalledLinks } as unknown as Facts;
+  expect(linksStalled(facts)).toHaveLength(count);
+  expect(nodesDown(facts)[0]?.why).toMatch(why);
 });

@@ -1,7 +1,7 @@
 /** Nodes that run, but are much worse than the others, and links that stall. */
 import { ageText } from '../../base/text/ageText.ts';
 import type { Degradation } from '../../protocol/admin/types.ts';
-import { isRunning } from '../facts.ts';
+import { hasOneStalledLink, isRunning } from '../facts.ts';
 import { commandThere } from '../finding.ts';
 import type { Check } from '../finding.ts';
 
@@ -66,11 +66,12 @@ export const nodesDegraded: Check = ({ nodes, addresses }) =>
     };
   });
 
-export const linksStalled: Check = ({ nodes, stalledLinks = [] }) =>
-  stalledLinks.flatMap(([one, other]) =>
-    nodes
-      .filter((node) => node.nodeId === one && isRunning(node))
-      .filter(() => nodes.some((node) => node.nodeId === other && isRunning(node)))
+export const linksStalled: Check = (facts) => {
+  const { nodes, stalledLinks = [] } = facts;
+  const running = nodes.filter((node) => isRunning(node) || hasOneStalledLink(node, facts));
+  return stalledLinks.flatMap(([one, other]) =>
+    running
+      .filter(({ nodeId }) => nodeId === one && running.some((node) => node.nodeId === other))
       .map((node) => ({
         severity: 'warning',
         what: `The link between nodes ${one} and ${other} stalls`,
@@ -78,3 +79,4 @@ export const linksStalled: Check = ({ nodes, stalledLinks = [] }) =>
         command: commandThere(node, SYMPTOMS.Link.command),
       })),
   );
+};
