@@ -134,7 +134,7 @@ export const CLOSING_BUGS: readonly PlantedBug[] = [
     what: "an empty disk that replaced a lost member's counts as evidence in a recovery",
     foundBy: LOSS,
     seeds: 40,
-    knownSeed: 4,
+    knownSeed: 1,
     changes: [
       { file: RECOVERY, find: 'if (answer.diskId !== place.diskId) return null;', replace: '' },
       {
@@ -167,7 +167,7 @@ export const CLOSING_BUGS: readonly PlantedBug[] = [
     what: "a leader still acknowledges after it has proposed the segment's end",
     foundBy: LOSS,
     seeds: 60,
-    knownSeed: 5,
+    knownSeed: 8,
     changes: [
       {
         file: LEADER,
@@ -189,7 +189,7 @@ export const CLOSING_BUGS: readonly PlantedBug[] = [
     what: 'a seal is applied whatever state the segment is in',
     foundBy: LOSS,
     seeds: 40,
-    knownSeed: 7,
+    knownSeed: 3,
     changes: [
       {
         file: 'node/state/handlers/sealAndOpen.ts',
@@ -275,7 +275,7 @@ export const CLOSING_BUGS: readonly PlantedBug[] = [
     what: 'each segment sends its gap, whatever the others have in flight',
     foundBy: ['GapSentOnce', 'GapBlocksNothing'],
     seeds: 6,
-    knownSeed: 1,
+    knownSeed: 6,
     changes: [
       {
         file: 'node/replication/replicator.ts',

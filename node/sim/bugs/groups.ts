@@ -45,7 +45,7 @@ export const GROUP_BUGS: readonly PlantedBug[] = [
     focus: 'lateCommits',
     foundBy: ['FencedCommits', 'GroupPositions'],
     seeds: 300,
-    knownSeed: 2,
+    knownSeed: 1,
     changes: [
       {
         file: 'node/state/handlers/commitOffsets.ts',
@@ -124,7 +124,7 @@ export const GROUP_BUGS: readonly PlantedBug[] = [
     focus: 'replacedCoordinator',
     foundBy: ['GroupPositions'],
     seeds: 40,
-    knownSeed: 2,
+    knownSeed: 8,
     changes: [
       {
         file: 'node/state/handlers/idleGroups.ts',

@@ -17,7 +17,7 @@ export const METADATA_BUGS: readonly PlantedBug[] = [
     what: 'a restarted server has forgotten its vote',
     foundBy: ['ElectionSafety', 'StateMachineSafety'],
     seeds: 100,
-    knownSeed: 13,
+    knownSeed: 1,
     changes: [
       {
         file: 'node/raft/log/recovery.ts',

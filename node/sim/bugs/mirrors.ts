@@ -224,7 +224,7 @@ export const MIRROR_BUGS: readonly PlantedBug[] = [
     what: 'offsets count as fresh although a group could not be read',
     foundBy: ['MirrorStatus'],
     ...HUNT,
-    knownSeed: 6,
+    knownSeed: 3,
     changes: [
       {
         file: 'mirror/worker/offsetCopier.ts',

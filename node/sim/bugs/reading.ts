@@ -177,7 +177,7 @@ export const READING_BUGS: readonly PlantedBug[] = [
     focus: 'lateSuccessor',
     foundBy: ['SharedCursor'],
     seeds: 90,
-    knownSeed: 40,
+    knownSeed: 2,
     changes: [
       {
         file: CURSORS,
@@ -245,7 +245,7 @@ export const READING_BUGS: readonly PlantedBug[] = [
     focus: 'lostDeliveries',
     foundBy: ['SharedCursor'],
     seeds: 40,
-    knownSeed: 2,
+    knownSeed: 3,
     changes: [
       {
         file: 'node/coordinators/cursors/inFlight.ts',

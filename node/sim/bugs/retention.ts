@@ -11,7 +11,7 @@ export const RETENTION_BUGS: readonly PlantedBug[] = [
     what: 'retention deletes the open segment',
     foundBy: ['Retention'],
     seeds: 60,
-    knownSeed: 6,
+    knownSeed: 4,
     changes: [
       { file: RETENTION, find: 'at < segments.length - 1 &&', replace: 'at < segments.length &&' },
       {

@@ -90,7 +90,7 @@ export const WRITE_PATH_BUGS: readonly PlantedBug[] = [
     what: 'a restarted node resumes the segments that it led',
     foundBy: LOSS,
     seeds: 20,
-    knownSeed: 8,
+    knownSeed: 2,
     changes: [
       {
         file: 'node/state/queries.ts',
@@ -292,7 +292,7 @@ export const WRITE_PATH_BUGS: readonly PlantedBug[] = [
     what: 'a new leader takes the state of a replay point, without the batches after it',
     foundBy: ['ProducerKnown', 'ProducerOrder', 'Progress'],
     seeds: 250,
-    knownSeed: 65,
+    knownSeed: 125,
     changes: [
       {
         file: 'node/replication/producerFolds.ts',
