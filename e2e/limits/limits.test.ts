@@ -6,6 +6,7 @@ import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { testInFull } from '../../base/testing/testInFull.ts';
+import type * as limits from '../../node/state/limits.ts';
 import { Cluster, WHOLE_MS_MAX } from '../launcher/cluster.ts';
 import { waitFor } from '../../scripts/tools/wait.ts';
 import { waitForOutput, walrus } from '../cli/walrus.ts';
@@ -18,7 +19,12 @@ let cluster: Cluster;
 afterAll(() => fs.rmSync(root, { recursive: true }));
 
 /** Defines a test on four nodes whose constants with these names are `max`. */
-function testAt(names: string, max: number, body: () => Promise<void>): void {
+function testAt(
+  constants: readonly (keyof typeof limits)[],
+  max: number,
+  body: () => Promise<void>,
+): void {
+  const names = constants.join('|');
   const hook = `import { registerHooks } from 'node:module';
     registerHooks({ load(url, context, next) {
       const loaded = next(url, context);
@@ -62,7 +68,7 @@ for (const [name, limit, scope, remedy] of [
     'topic alter orders --retention 1s',
   ],
 ] as const) {
-  testAt(name, 5, async () => {
+  testAt([name], 5, async () => {
     for (let i = 0; i < 8; i += 1) await cluster.append('orders', 'record');
     await waitForOutput(cluster.addresses.join(), 'cluster status', 'of its limit of 5 segments');
     const { ports } = (await cluster.metadataLeader())!;
@@ -85,24 +91,28 @@ for (const [name, limit, scope, remedy] of [
   });
 }
 
-testAt('MAX_TOPICS|MAX_GROUPS|MAX_POSITIONS_PER_GROUP|MAX_USERS|MAX_RULES', 1, async () => {
-  const file = path.join(root, 'password');
-  fs.writeFileSync(file, 'a long enough password');
-  for (const [unit, cause, remedy] of [
-    ['users.', `user create ann --new-password-file ${file}`, 'user delete ann'],
-    ['users with quotas', 'quota set ann --requests 100', 'quota set ann --requests default'],
-    ['ACLs', 'acl allow ann --read --topic orders', 'acl remove ann --read --topic orders'],
-    ['groups with committed', 'group set-offsets billing orders/0 0', 'group delete billing'],
-    [
-      'committed offsets in one group (audit)',
-      'group set-offsets audit orders/0 0',
-      'topic delete orders',
-    ],
-    ['topics', 'topic create more', 'topic delete more'],
-  ] as const) {
-    await run(cause);
-    expect(await run('doctor')).toContain(`limit of 1 ${unit}`);
-    await run(remedy);
-    expect(await run('doctor')).not.toContain(`limit of 1 ${unit}`);
-  }
-});
+testAt(
+  ['MAX_TOPICS', 'MAX_GROUPS', 'MAX_OFFSETS_PER_GROUP', 'MAX_USERS', 'MAX_ACLS'],
+  1,
+  async () => {
+    const file = path.join(root, 'password');
+    fs.writeFileSync(file, 'a long enough password');
+    for (const [unit, cause, remedy] of [
+      ['users.', `user create ann --new-password-file ${file}`, 'user delete ann'],
+      ['users with quotas', 'quota set ann --requests 100', 'quota set ann --requests default'],
+      ['ACLs', 'acl allow ann --read --topic orders', 'acl remove ann --read --topic orders'],
+      ['groups with committed', 'group set-offsets billing orders/0 0', 'group delete billing'],
+      [
+        'committed offsets in one group (audit)',
+        'group set-offsets audit orders/0 0',
+        'topic delete orders',
+      ],
+      ['topics', 'topic create more', 'topic delete more'],
+    ] as const) {
+      await run(cause);
+      expect(await run('doctor')).toContain(`limit of 1 ${unit}`);
+      await run(remedy);
+      expect(await run('doctor')).not.toContain(`limit of 1 ${unit}`);
+    }
+  },
+);

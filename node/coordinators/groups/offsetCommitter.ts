@@ -72,7 +72,7 @@ export class OffsetCommitter<Commit extends AnyCommit = StandaloneCommit> {
 
   /**
    * Commits a group's offsets atomically. Evicts idle groups if a cluster limit is reached.
-   * @param count - The maximum number of offsets, up to `MAX_POSITIONS_PER_COMMAND`.
+   * @param count - The maximum number of offsets, up to `MAX_OFFSETS_PER_COMMAND`.
    * @param commit - Called for each proposal. If it returns null, nothing is committed.
    * @returns null if nothing was committed.
    * @throws {WalrusError} TOO_LARGE, OVERLOADED; the failure of the proposal, after which the
