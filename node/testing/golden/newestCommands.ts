@@ -52,7 +52,8 @@ function* restoreQueue(state: Metadata): Generator<Command> {
   const source = { source: NAME, point: 'point', pointAtMs: 1, prefix: 'e'.repeat(10) };
   const scope = { partitionCount: 1, sizeBytes: 0, withGroups: true, holdsRetention: false };
   yield { type: 'BeginTopicRestore', name: NAME, ...source, ...scope };
-  const [logStartOffset, end] = [offset(0), offset(NUMBER)];
+  const logStartOffset = offset(0);
+  const end = offset(NUMBER);
   const partition = { logStartOffset, end, nextOffset: end, extents: [], holes: [], groups: [] };
   yield { type: 'StagePartitions', topicId, first: 0, partitions: [partition] };
   const failed = { ...RANGE, from: 1, count: 2, state: 'Dead', label: FAILED_LABEL } as const;
