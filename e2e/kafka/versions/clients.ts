@@ -15,6 +15,8 @@ import { PROGRAMS } from '../groupClients.ts';
 import { SLF4J, installPackage, jars, javaCommand } from '../install.ts';
 
 const HASH_LENGTH = 12;
+/** The newest Python for which confluent-kafka 2.0.2 has wheels. */
+const PYTHON = 'python3.11';
 
 /** Installs and builds one version. @returns the command of its program. */
 type Prepare = (cache: string, client: ClientVersion) => Promise<string[]> | string[];
@@ -104,12 +106,12 @@ async function prepareJava(cache: string, { version }: ClientVersion): Promise<s
 
 function fromPyPi(distribution: string): Prepare {
   return (cache, { library, version }) => {
-    const pip = ['python3', '-m', 'pip', 'install', '--quiet', '--only-binary', ':all:'];
+    const pip = [PYTHON, '-m', 'pip', 'install', '--quiet', '--only-binary', ':all:'];
     const folder = installPackage(cache, {
-      folder: `${distribution}-${version}`,
+      folder: `${PYTHON}-${distribution}-${version}`,
       commands: [[...pip, '--target', '.', `${distribution}==${version}`]],
     });
-    return ['python3', findSource('loop.py'), folder, library];
+    return [PYTHON, findSource('loop.py'), folder, library];
   };
 }
 
