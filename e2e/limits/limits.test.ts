@@ -6,7 +6,6 @@ import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { testInFull } from '../../base/testing/testInFull.ts';
-import type * as limits from '../../node/state/limits.ts';
 import { Cluster, WHOLE_MS_MAX } from '../launcher/cluster.ts';
 import { waitFor } from '../../scripts/tools/wait.ts';
 import { waitForOutput, walrus } from '../cli/walrus.ts';
@@ -19,11 +18,7 @@ let cluster: Cluster;
 afterAll(() => fs.rmSync(root, { recursive: true }));
 
 /** Defines a test on four nodes whose constants with these names are `max`. */
-function testAt(
-  constants: readonly (keyof typeof limits)[],
-  max: number,
-  body: () => Promise<void>,
-): void {
+function testAt(constants: readonly string[], max: number, body: () => Promise<void>): void {
   const names = constants.join('|');
   const hook = `import { registerHooks } from 'node:module';
     registerHooks({ load(url, context, next) {
@@ -35,6 +30,8 @@ function testAt(
   testInFull(
     `the advice at ${names} works`,
     async () => {
+      const source = fs.readFileSync('node/state/limits.ts', 'utf8');
+      expect(constants.filter((name) => !source.includes(`const ${name} = `))).toEqual([]);
       const directory = fs.mkdtempSync(path.join(root, 'cluster-'));
       cluster = await Cluster.start({
         nodesCount: 4,
