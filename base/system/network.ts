@@ -130,7 +130,7 @@ export interface PeerTransport {
   sendUrgent(address: string, parts: readonly Uint8Array[]): boolean;
   /**
    * Why the last attempt to reach the node at an address failed; null if it succeeded. For messages
-   * only.
+   * and hints only.
    */
   problemOf?(address: string): WalrusError | null;
   /** Why a peer that this node has tried to reach is too old for it; null if none is. */

@@ -82,6 +82,14 @@ export class NodeInfo {
     return hasStopped(this.#backend.context.parts, nodeId as NodeId);
   }
 
+  /** Whether the connections to a node have failed. After a crash, that shows at once. */
+  isUnreachable(nodeId: number): boolean {
+    const { transport } = this.#backend.context.parts;
+    const address = this.metadata.nodes.get(nodeId as NodeId)?.peerAddress;
+    if (address === undefined) return false;
+    return transport.isRefusing?.(address) === true || Boolean(transport.problemOf?.(address));
+  }
+
   /** Whether this node's clients are better served by one that is well. */
   get isUnwell(): boolean {
     return this.#backend.context.parts.health.isCutOff || this.isDegraded(this.nodeId);

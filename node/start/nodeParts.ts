@@ -37,7 +37,7 @@ export interface NodeParts extends TransactionParts {
   readonly identity: DiskIdentity;
   readonly self: ReplicaPlace;
   readonly rpc: TransportPeerRpc;
-  readonly transport: Pick<PeerTransport, 'isRefusing'>;
+  readonly transport: Pick<PeerTransport, 'isRefusing' | 'problemOf'>;
   readonly storage: StorageEngine;
   readonly space: DiskSpace;
   readonly host: ReplicaHost;

@@ -12,6 +12,7 @@ import { authorizedOperations } from './aclOperations.ts';
 import { autoCreateTopics } from './autoCreate.ts';
 import { failureOf } from './call.ts';
 import type { KafkaCall } from './call.ts';
+import { identifyLibrary } from './redirects/clientLibrary.ts';
 
 type Request = RequestOf<typeof api>;
 type Response = ResponseOf<typeof api>;
@@ -22,6 +23,7 @@ type Topic = NonNullable<Response['topics']>[number];
 const FIRST_WITHOUT_NAMES = 12;
 
 const NO_LEADER = -1;
+const UNKNOWN_EPOCH = -1;
 
 /** The `endpointType` of brokers (KIP-919). */
 const BROKER_ENDPOINT = 1;
@@ -191,21 +193,30 @@ export async function describeCluster(
 function topicOf(
   { name, topicId, partitions }: TopicLayout,
   aliveIds: ReadonlySet<number>,
-  { services }: KafkaCall,
+  call: KafkaCall,
 ): Topic {
   return {
     name,
-    topicId: services.node.topicIds.idOf(topicId),
+    topicId: call.services.node.topicIds.idOf(topicId),
     partitions: partitions.map(
       ({ partition, leaderEpoch, advertisedLeader, replicaNodes, inSyncNodes }) => ({
         partitionIndex: partition,
         errorCode: advertisedLeader === null ? KAFKA_ERROR.LEADER_NOT_AVAILABLE : KAFKA_ERROR.NONE,
         leaderId: advertisedLeader ?? NO_LEADER,
-        leaderEpoch,
+        leaderEpoch: hidesEpochOf(advertisedLeader, call) ? UNKNOWN_EPOCH : leaderEpoch,
         replicaNodes,
         isrNodes: inSyncNodes.filter((id) => aliveIds.has(id)),
         offlineReplicas: replicaNodes.filter((id) => !aliveIds.has(id)),
       }),
     ),
   };
+}
+
+/**
+ * A newer epoch makes librdkafka queue a validation for the leader. If that node has crashed and
+ * then leaves the list of brokers, the consumer can deadlock (ADR 0480).
+ */
+function hidesEpochOf(leaderId: number | null, { services, principal }: KafkaCall): boolean {
+  if (leaderId === null || identifyLibrary(principal) !== 'librdkafka') return false;
+  return services.node.isUnreachable(leaderId);
 }

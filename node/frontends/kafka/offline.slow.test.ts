@@ -12,7 +12,7 @@ import { metadataLeader, metadataOf } from '../../sim/stage.ts';
 import { reachLevel } from '../../sim/versionScenarios.ts';
 import { unsealedSegment } from '../../state/queries.ts';
 
-const { CreateTopics, InitProducerId, Metadata, Produce } = KAFKA_APIS;
+const { ApiVersions, CreateTopics, InitProducerId, Metadata, Produce } = KAFKA_APIS;
 /** Until dead nodes are detected and their segments are recovered. */
 const FAILOVER_MS = 3000;
 const AT_ONCE_MS = 100;
@@ -86,6 +86,20 @@ test.each([1, 3])('an offline partition of %d replicas delays no other', async (
   await cluster.run(FAILOVER_MS);
   expect(await described()).toMatchObject({ errorCode: K.NONE, leaderId: dead[0]!.nodeId });
   expect(await cluster.settled(send('weak'))).toBe(K.NONE);
+});
+
+test.each([
+  ['confluent-kafka-python', true],
+  ['apache-kafka-java', false],
+])("whether %s loses a crashed leader's epoch: %s", async (clientSoftwareName, isHidden) => {
+  await start(3, 1);
+  await cluster.settled(client.call(ApiVersions, 3, { clientSoftwareName }));
+  const { leaderId, leaderEpoch } = await described();
+  expect(leaderEpoch).toBeGreaterThan(0);
+  killMembers();
+  expect(await described()).toMatchObject({ leaderId, leaderEpoch: isHidden ? -1 : leaderEpoch });
+  await cluster.run(FAILOVER_MS);
+  expect((await described()).leaderEpoch).toBeGreaterThan(leaderEpoch);
 });
 
 test('batches in flight to a leader that takes its partition down end with the failover', async () => {
