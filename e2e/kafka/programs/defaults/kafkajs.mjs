@@ -6,8 +6,6 @@ const [modules, role, servers, ...rest] = process.argv.slice(2);
 const { Kafka } = createRequire(`${modules}/`)('kafkajs');
 const kafka = new Kafka({
   brokers: servers.split(','),
-  // The one exception, as docs/kafka-clients.md#kafkajs advises.
-  ...(rest[1] === 'transactional' && { retry: { retries: 20 } }),
   logCreator: () => (entry) => console.error(JSON.stringify(entry)),
 });
 
