@@ -35,6 +35,8 @@ export const FEATURES = {
   teams: 10,
   /** A restored cluster copies its objects from an original that runs in the same store. */
   detachedAncestors: 10,
+  /** The peer request CountCoordinatorSeekers. */
+  coordinatorSeekers: 10,
 } as const;
 
 export type Feature = keyof typeof FEATURES;

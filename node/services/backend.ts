@@ -18,7 +18,10 @@ import { ShareSessions } from '../coordinators/shares/shareSessions.ts';
 import { Transactions } from '../coordinators/transactions/transactions.ts';
 import { AppendQueues } from '../log/append/appendQueues.ts';
 import { Appender } from '../log/append/appender.ts';
-import { COUNT_FRAGILE_PRODUCERS } from '../../protocol/peer/nodeFacts.ts';
+import {
+  COUNT_COORDINATOR_SEEKERS,
+  COUNT_FRAGILE_PRODUCERS,
+} from '../../protocol/peer/nodeFacts.ts';
 import { FragileProducers } from '../log/append/fragileProducers.ts';
 import { Handovers } from '../log/append/handovers.ts';
 import { serveLeaderProducers } from '../log/append/leaderProducers.ts';
@@ -54,7 +57,10 @@ export class Backend {
   readonly appender: Appender;
   readonly merger: PutMerger;
   readonly handovers: Handovers;
+  /** Those that can lose, duplicate or reorder records if their connection closes. */
   readonly fragileProducers: FragileProducers;
+  /** Those that may ask any node that they know for their transaction's coordinator. */
+  readonly coordinatorSeekers: FragileProducers;
   readonly producerIds: ProducerIds;
   readonly fetcher: Fetcher;
   readonly offsets: OffsetLookup;
@@ -145,6 +151,10 @@ export class Backend {
     this.fragileProducers = new FragileProducers(context.clock);
     context.parts.rpc.handle(COUNT_FRAGILE_PRODUCERS, () => ({
       count: this.fragileProducers.countActive() + Number(this.coordinator.isExpectedByMembers),
+    }));
+    this.coordinatorSeekers = new FragileProducers(context.clock);
+    context.parts.rpc.handle(COUNT_COORDINATOR_SEEKERS, () => ({
+      count: this.coordinatorSeekers.countActive(),
     }));
     const deadLetters = new DeadLetters(context, this.appender, authorizer);
     this.shares = new LocalShares(reading, this.fetcher, this.offsets, deadLetters);

@@ -1,9 +1,11 @@
 /** What a front end may know without a principal: public facts, and hints for scheduling. */
 import type { NodeId } from '../../base/units.ts';
 import type { MissingTopic } from '../../protocol/admin/types.ts';
+import { COUNT_FRAGILE_PRODUCERS } from '../../protocol/peer/nodeFacts.ts';
 import type { ScramMath } from '../../protocol/scram.ts';
 import type { ProducerConnection } from '../log/append/handovers.ts';
 import { raisedFrameLimit } from '../log/append/recordLimit.ts';
+import { askForProducers } from '../log/append/fragileProducers.ts';
 import type { FragileProducers } from '../log/append/fragileProducers.ts';
 import type { LeaderMoves } from '../log/leaderMoves.ts';
 import type { IdlePartitions } from '../log/read/idlePartitions.ts';
@@ -48,6 +50,10 @@ export class NodeInfo {
     return this.#backend.fragileProducers;
   }
 
+  get coordinatorSeekers(): FragileProducers {
+    return this.#backend.coordinatorSeekers;
+  }
+
   /** Empty if none is configured. */
   get zone(): string {
     return this.metadata.nodes.get(this.nodeId)?.zone ?? '';
@@ -88,6 +94,16 @@ export class NodeInfo {
     const address = this.metadata.nodes.get(nodeId as NodeId)?.peerAddress;
     if (address === undefined) return false;
     return transport.isRefusing?.(address) === true || Boolean(transport.problemOf?.(address));
+  }
+
+  /** Whether a node is being decommissioned, and no client relies on its connection to it. */
+  async isDispensable(nodeId: number): Promise<boolean> {
+    const { rpc, metadata } = this.#backend.context.parts;
+    const address = metadata.state.nodes.get(nodeId as NodeId)?.peerAddress;
+    if (address === undefined || !metadata.state.leavingNodes.has(nodeId as NodeId)) return false;
+    // The metadata leader coordinates transactions.
+    if (address === metadata.leaderAddress) return false;
+    return (await askForProducers(rpc, address, COUNT_FRAGILE_PRODUCERS)) === false;
   }
 
   /** Whether this node's clients are better served by one that is well. */

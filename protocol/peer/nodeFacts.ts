@@ -48,6 +48,14 @@ export const COUNT_FRAGILE_PRODUCERS = apiOf({
   response: struct({ count: u32 }),
 });
 
+/** CountCoordinatorSeekers: the same for producers that ask any node for their coordinator. */
+export const COUNT_COORDINATOR_SEEKERS = apiOf({
+  apiKey: INTERNAL_API_KEY_MIN + 232,
+  name: 'CountCoordinatorSeekers',
+  request: NOTHING,
+  response: struct({ count: u32 }),
+});
+
 const SEED_STATE_RESPONSE = struct({
   nodeId: u32,
   address: text,

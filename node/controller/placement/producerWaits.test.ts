@@ -5,8 +5,10 @@ import { stampProducer } from '../../../protocol/producerStamp.ts';
 import { keyedBatch } from '../../compaction/testing/keyedBatches.ts';
 import { PRODUCER_QUIET_MS } from '../../log/append/fragileProducers.ts';
 import { ConfiguredCluster } from '../../testing/configuredCluster.ts';
+import { SEEKER_REFRESHES } from './producerWaits.ts';
 
-const { ApiVersions, InitProducerId, Produce } = KAFKA_APIS;
+const { ApiVersions, FindCoordinator, InitProducerId, Metadata, Produce } = KAFKA_APIS;
+const LOOKUP = { key: 'payments', keyType: 1 };
 const WAIT_MS = 60_000;
 /** Enough for a node without producers to leave. */
 const LEAVE_MS = 10_000;
@@ -41,6 +43,16 @@ async function start(clientSoftwareName = 'kafkajs', isIdempotent = true) {
     }
   }
 
+  /** Asks the leaving node for a transaction's coordinator, as kafkajs does for each request. */
+  async function seekFor(durationMs: number) {
+    for (let elapsedMs = 0; elapsedMs < durationMs; elapsedMs += 1000) {
+      expect(await world.wait(client.call(FindCoordinator, 2, LOOKUP))).toMatchObject({
+        errorCode: 0,
+      });
+      await world.run(1000);
+    }
+  }
+
   async function setLeaving(isLeaving: boolean) {
     const command = { type: 'SetLeaving', nodeId: machine.nodeId, isLeaving, nowMs: 1 } as const;
     await world.wait(findLeader().parts!.metadata.asLeader()(command));
@@ -54,7 +66,17 @@ async function start(clientSoftwareName = 'kafkajs', isIdempotent = true) {
   await writeFor(1000);
   await setLeaving(true);
   const listBounds = () => findLeader().parts!.bounds.recent;
-  return { world, machine, client, findLeader, writeFor, setLeaving, leavesWithin, listBounds };
+  return {
+    world,
+    machine,
+    client,
+    findLeader,
+    writeFor,
+    seekFor,
+    setLeaving,
+    leavesWithin,
+    listBounds,
+  };
 }
 
 test.each([
@@ -104,4 +126,44 @@ test('the bound counts from the latest decommission, and doctor is told of it', 
   await writeFor(WAIT_MS - 5000);
   expect(await leavesWithin(LEAVE_MS)).toBe(true);
   expect(listBounds()).toEqual(['FragileProducers']);
+});
+
+test('a node stays while kafkajs asks it for a coordinator, for a second refresh at most', async () => {
+  const { seekFor, leavesWithin, listBounds } = await start();
+  await seekFor(SEEKER_REFRESHES * WAIT_MS - 5000);
+  expect(await leavesWithin(0)).toBe(false);
+  expect(await leavesWithin(2 * LEAVE_MS)).toBe(true);
+  expect(listBounds()).toEqual([]);
+});
+
+test('a library that remembers its coordinator does not delay the node', async () => {
+  const { seekFor, leavesWithin } = await start('apache-kafka-java');
+  await seekFor(1000);
+  expect(await leavesWithin(LEAVE_MS)).toBe(true);
+});
+
+test('transactional kafkajs forgets a leaving node, but only after the last write', async () => {
+  const { world, machine, client, writeFor, seekFor, setLeaving, leavesWithin } = await start();
+  const seeker = world.connect(0);
+  const other = world.connect(0);
+  await world.wait(seeker.call(FindCoordinator, 2, LOOKUP));
+  const isListedFor = async (asker: typeof client) => {
+    const { brokers } = await world.wait(asker.call(Metadata, 6, { topics: null }));
+    return brokers.some(({ nodeId }) => nodeId === machine.nodeId);
+  };
+  await writeFor(LEAVE_MS);
+  expect(await isListedFor(seeker)).toBe(true);
+
+  await seekFor(PRODUCER_QUIET_MS);
+  expect(await isListedFor(seeker)).toBe(false);
+  expect(await isListedFor(client)).toBe(false);
+  expect(await isListedFor(other)).toBe(true);
+
+  await setLeaving(false);
+  await world.run(1000);
+  expect(await isListedFor(seeker)).toBe(true);
+
+  await setLeaving(true);
+  client.stream.destroy();
+  expect(await leavesWithin(LEAVE_MS)).toBe(true);
 });

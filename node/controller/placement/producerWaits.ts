@@ -1,11 +1,15 @@
 /**
- * Keeps an emptied node in the cluster while fragile producers write through it, or the members of
- * its former groups may not know their new coordinator (ADR 0450).
+ * Keeps an emptied node in the cluster while fragile producers write through it or ask it for their
+ * coordinator, or the members of its former groups may not know their new one (ADR 0450).
  */
-import { isWalrusError } from '../../../base/errors.ts';
+import { supports } from '../../../base/cluster/features.ts';
 import type { Clock } from '../../../base/system/clock.ts';
 import type { NodeId } from '../../../base/units.ts';
-import { COUNT_FRAGILE_PRODUCERS } from '../../../protocol/peer/nodeFacts.ts';
+import {
+  COUNT_COORDINATOR_SEEKERS,
+  COUNT_FRAGILE_PRODUCERS,
+} from '../../../protocol/peer/nodeFacts.ts';
+import { askForProducers } from '../../log/append/fragileProducers.ts';
 import type { MetadataService } from '../../metadata/types.ts';
 import type { PeerRpc } from '../../peers/types.ts';
 import type { LeavingNode } from '../../state/types.ts';
@@ -13,7 +17,8 @@ import type { Sessions } from '../liveness/sessions.ts';
 
 /** By default, Kafka clients refresh their metadata every five minutes. */
 export const PRODUCER_WAIT_MS_MAX = 360_000;
-const REQUEST_TIMEOUT_MS = 2000;
+/** A producer moves its writes at one refresh, and forgets the node at the next. */
+export const SEEKER_REFRESHES = 2;
 
 export interface ProducerWaitsOptions {
   readonly clock: Clock;
@@ -24,8 +29,8 @@ export interface ProducerWaitsOptions {
 }
 
 interface Wait {
-  readonly untilMs: number;
-  isOver: boolean;
+  readonly sinceMs: number;
+  awaited: 'writers' | 'seekers' | 'nobody';
 }
 
 export class ProducerWaits {
@@ -47,11 +52,12 @@ export class ProducerWaits {
     if (leaving === undefined || node === undefined) return false;
     if (!sessions.isAlive(id)) return true;
     const nowMs = clock.monotonicMs();
-    const wait = this.#waits.get(leaving) ?? { untilMs: nowMs + this.#waitMsMax, isOver: false };
+    const wait = this.#waits.get(leaving) ?? { sinceMs: nowMs, awaited: 'writers' };
     this.#waits.set(leaving, wait);
-    if (wait.isOver) return true;
-    if (nowMs >= wait.untilMs) {
-      bounds.note('FragileProducers');
+    if (wait.awaited === 'nobody') return true;
+    const refreshes = wait.awaited === 'seekers' ? SEEKER_REFRESHES : 1;
+    if (nowMs >= wait.sinceMs + refreshes * this.#waitMsMax) {
+      if (wait.awaited === 'writers') bounds.note('FragileProducers');
       return true;
     }
     void this.#ask(node.peerAddress, wait);
@@ -59,12 +65,14 @@ export class ProducerWaits {
   }
 
   async #ask(address: string, wait: Wait): Promise<void> {
-    const { rpc } = this.#options;
-    try {
-      const { count } = await rpc.call(address, COUNT_FRAGILE_PRODUCERS, null, REQUEST_TIMEOUT_MS);
-      wait.isOver = count === 0;
-    } catch (error) {
-      if (!isWalrusError(error)) throw error;
-    }
+    const { rpc, metadata } = this.#options;
+    const [hasWriters, hasSeekers] = await Promise.all([
+      askForProducers(rpc, address, COUNT_FRAGILE_PRODUCERS),
+      supports(metadata.state, 'coordinatorSeekers') &&
+        askForProducers(rpc, address, COUNT_COORDINATOR_SEEKERS),
+    ]);
+    if (hasWriters === null || hasSeekers === null) return;
+    if (hasWriters) wait.awaited = 'writers';
+    else wait.awaited = hasSeekers ? 'seekers' : 'nobody';
   }
 }

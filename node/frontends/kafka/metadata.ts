@@ -37,6 +37,7 @@ export async function metadata(request: Request, call: KafkaCall): Promise<Respo
       ? { views: services.topics.list(principal), failed: [] }
       : await resolve(wanted, request, call);
   const { brokers, aliveIds } = await brokersOf(call);
+  const dispensable = await findDispensable(brokers, call);
   const topics = views.map((view): Topic => {
     const layout = view.layout();
     if (layout === undefined) return missingTopic(view.name);
@@ -47,7 +48,7 @@ export async function metadata(request: Request, call: KafkaCall): Promise<Respo
       }),
     };
   });
-  const listed = withoutUnfit(brokers, topics, call);
+  const listed = withoutUnfit(brokers, topics, dispensable, call);
   return {
     brokers: listed,
     ...clusterOf(request, listed, call),
@@ -56,16 +57,31 @@ export async function metadata(request: Request, call: KafkaCall): Promise<Respo
   };
 }
 
+/**
+ * kafkajs asks any listed broker for its transaction's coordinator, so it has to forget a node
+ * before that leaves. It closes its connection then, which must not cut off a write (ADR 0450).
+ */
+async function findDispensable(
+  brokers: readonly Broker[],
+  { services: { node }, session }: KafkaCall,
+): Promise<readonly number[]> {
+  if (!node.coordinatorSeekers.has(session)) return [];
+  const ids = brokers.map(({ nodeId }) => nodeId);
+  const answers = await Promise.all(ids.map((id) => node.isDispensable(id)));
+  return ids.filter((_, index) => answers[index]);
+}
+
 /** Clients send some requests to any listed broker. */
 function withoutUnfit(
   brokers: readonly Broker[],
   topics: readonly Topic[],
+  dispensable: readonly number[],
   { services }: KafkaCall,
 ): readonly Broker[] {
   const leads = (nodeId: number): boolean =>
     topics.some(({ partitions = [] }) => partitions.some(({ leaderId }) => leaderId === nodeId));
   const isUnfit = (id: number): boolean =>
-    services.node.isDegraded(id) || services.node.hasStopped(id);
+    services.node.isDegraded(id) || services.node.hasStopped(id) || dispensable.includes(id);
   const kept = brokers.filter(({ nodeId }) => !isUnfit(nodeId) || leads(nodeId));
   return kept.length > 0 ? kept : brokers;
 }

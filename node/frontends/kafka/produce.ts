@@ -186,7 +186,7 @@ function rejectIfMoved(write: Write, { request, call }: Writing): Partition | nu
 function acknowledge(write: Write, produced: Produced, call: KafkaCall): Partition {
   const response = stored(write.partition, produced);
   if (write.sequence === null || identifyLibrary(call.principal) === null)
-    call.services.node.fragileProducers.noteWrite(call.session);
+    call.services.node.fragileProducers.noteUse(call.session);
   if (write.sequence !== null) return response;
   const move = call.session.produceRedirects.findAnnouncement(write, call);
   return move === null ? response : { ...response, currentLeader: move.currentLeader };

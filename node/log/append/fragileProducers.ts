@@ -1,32 +1,54 @@
 /**
- * Tracks the producers that can lose, duplicate or reorder records if this node closes their
- * connection. A decommission waits for them (ADR 0450).
+ * Tracks the producers that fail if this node goes away. A decommission waits for them (ADR 0450).
  */
+import { isWalrusError } from '../../../base/errors.ts';
 import type { Clock } from '../../../base/system/clock.ts';
+import type { COUNT_FRAGILE_PRODUCERS } from '../../../protocol/peer/nodeFacts.ts';
+import type { PeerRpc } from '../../peers/types.ts';
 import type { ProducerConnection } from './handovers.ts';
 
 /** A producer that is silent for this long has moved, or is unlikely to have a batch in flight. */
 export const PRODUCER_QUIET_MS = 30_000;
+const REQUEST_TIMEOUT_MS = 2000;
 
 type Connection = Pick<ProducerConnection, 'whenEnded'>;
 
 export class FragileProducers {
   readonly #clock: Clock;
-  /** The time of the last acknowledgement on each open connection. */
-  readonly #writtenMs = new Map<Connection, number>();
+  /** The time of the last use of each open connection. */
+  readonly #usedMs = new Map<Connection, number>();
 
   constructor(clock: Clock) {
     this.#clock = clock;
   }
 
-  noteWrite(connection: Connection): void {
-    if (!this.#writtenMs.has(connection))
-      void connection.whenEnded.then(() => this.#writtenMs.delete(connection));
-    this.#writtenMs.set(connection, this.#clock.monotonicMs());
+  noteUse(connection: Connection): void {
+    if (!this.has(connection))
+      void connection.whenEnded.then(() => this.#usedMs.delete(connection));
+    this.#usedMs.set(connection, this.#clock.monotonicMs());
+  }
+
+  has(connection: Connection): boolean {
+    return this.#usedMs.has(connection);
   }
 
   countActive(): number {
     const sinceMs = this.#clock.monotonicMs() - PRODUCER_QUIET_MS;
-    return [...this.#writtenMs.values()].filter((atMs) => atMs > sinceMs).length;
+    return [...this.#usedMs.values()].filter((atMs) => atMs > sinceMs).length;
+  }
+}
+
+/** Asks a node whether it counts any active producer. @returns null if it does not respond. */
+export async function askForProducers(
+  rpc: PeerRpc,
+  address: string,
+  api: typeof COUNT_FRAGILE_PRODUCERS,
+): Promise<boolean | null> {
+  try {
+    const { count } = await rpc.call(address, api, null, REQUEST_TIMEOUT_MS);
+    return count > 0;
+  } catch (error) {
+    if (!isWalrusError(error)) throw error;
+    return null;
   }
 }
