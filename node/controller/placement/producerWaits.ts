@@ -9,8 +9,8 @@ import {
   COUNT_COORDINATOR_SEEKERS,
   COUNT_FRAGILE_PRODUCERS,
 } from '../../../protocol/peer/nodeFacts.ts';
-import { askForProducers } from '../../log/append/fragileProducers.ts';
 import type { MetadataService } from '../../metadata/types.ts';
+import { askForProducers } from '../../peers/askForProducers.ts';
 import type { PeerRpc } from '../../peers/types.ts';
 import type { LeavingNode } from '../../state/types.ts';
 import type { Sessions } from '../liveness/sessions.ts';

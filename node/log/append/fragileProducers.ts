@@ -1,15 +1,11 @@
 /**
  * Tracks the producers that fail if this node goes away. A decommission waits for them (ADR 0450).
  */
-import { isWalrusError } from '../../../base/errors.ts';
 import type { Clock } from '../../../base/system/clock.ts';
-import type { COUNT_FRAGILE_PRODUCERS } from '../../../protocol/peer/nodeFacts.ts';
-import type { PeerRpc } from '../../peers/types.ts';
 import type { ProducerConnection } from './handovers.ts';
 
 /** A producer that is silent for this long has moved, or is unlikely to have a batch in flight. */
 export const PRODUCER_QUIET_MS = 30_000;
-const REQUEST_TIMEOUT_MS = 2000;
 
 type Connection = Pick<ProducerConnection, 'whenEnded'>;
 
@@ -35,20 +31,5 @@ export class FragileProducers {
   countActive(): number {
     const sinceMs = this.#clock.monotonicMs() - PRODUCER_QUIET_MS;
     return [...this.#usedMs.values()].filter((atMs) => atMs > sinceMs).length;
-  }
-}
-
-/** Asks a node whether it counts any active producer. @returns null if it does not respond. */
-export async function askForProducers(
-  rpc: PeerRpc,
-  address: string,
-  api: typeof COUNT_FRAGILE_PRODUCERS,
-): Promise<boolean | null> {
-  try {
-    const { count } = await rpc.call(address, api, null, REQUEST_TIMEOUT_MS);
-    return count > 0;
-  } catch (error) {
-    if (!isWalrusError(error)) throw error;
-    return null;
   }
 }
