@@ -20,6 +20,7 @@ import { BULLMQ_ITEMS } from './items/bullMq.ts';
 import { EMBEDDED_ITEMS } from './items/embedded.ts';
 import { FIRST_RECORD } from './items/firstRecord.ts';
 import { FLEET_ITEMS } from './items/fleet.ts';
+import { LARGE_DISK } from './items/largeDisk.ts';
 import { NATS_ITEMS } from './items/nats.ts';
 import { REPLACE_NODE } from './items/replaceNode.ts';
 import { SCHEMA_LOOKUP } from './items/schemaLookup.ts';
@@ -42,6 +43,7 @@ const ITEMS: readonly BenchItem[] = [
   AGED,
   BACKLOG,
   REPLACE_NODE,
+  LARGE_DISK,
   SCHEMA_LOOKUP,
   SCALE_OUT,
   ...FLEET_ITEMS,
