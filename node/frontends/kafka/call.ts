@@ -6,6 +6,7 @@ import type { Reservation } from '../../log/read/responseBudget.ts';
 import type { ProducerConnection } from '../../log/append/handovers.ts';
 import type { Principal } from '../../security/principal.ts';
 import type { Services } from '../../services/services.ts';
+import type { Producer } from '../../state/transactions.ts';
 import type { FetchSessionSlot } from './fetchSessionSlot.ts';
 import type { RackRedirects } from './rackRedirects.ts';
 import type { FetchRedirects } from './redirects/fetchRedirects.ts';
@@ -18,6 +19,8 @@ const MESSAGE_LENGTH_MAX = 1000;
 export interface KafkaSessionState extends ProducerConnection {
   /** How the client wants to authenticate; null before it has said so. */
   mechanism: string | null;
+  /** Who last had to repeat a commit, because it may have overtaken its records. */
+  deferredCommit: Producer | null;
   readonly fetches: FetchSessionSlot;
   readonly redirects: RackRedirects;
   readonly fetchRedirects: FetchRedirects;

@@ -102,6 +102,7 @@ export class KafkaSession implements StreamHandlers {
     this.#handshake = new Handshake(clock, principal.authenticator);
     this.#state = {
       mechanism: null,
+      deferredCommit: null,
       fetches: new FetchSessionSlot(services),
       redirects: new RackRedirects(services, principal),
       fetchRedirects: new FetchRedirects(),

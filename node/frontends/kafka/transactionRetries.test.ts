@@ -1,4 +1,4 @@
-/** What a transactional producer is told while nodes lag behind the metadata. */
+/** What a transactional producer is told while nodes lag behind, or its requests cross. */
 import { expect, test } from '@jest/globals';
 import { KAFKA_ERROR as K } from '../../../protocol/kafka/errors.ts';
 import { KAFKA_APIS } from '../../../protocol/kafka/messages/index.ts';
@@ -43,4 +43,39 @@ test('a node that has just restarted does not call transactions unsupported', as
   await world.run(100);
   cluster.network.heal();
   expect([0, K.COORDINATOR_NOT_AVAILABLE]).toContain((await world.wait(response)).errorCode);
+});
+
+/** A producer whose commits go over one connection, on which it has named its library. */
+async function beginAs(clientSoftwareName: string) {
+  const { world } = await begin();
+  const { name } = await world.create({});
+  const producer = new KafkaTransactor(world, INIT.transactionalId, 2);
+  expect(await producer.init()).toBe(0);
+  const client = world.connect(0);
+  await world.wait(client.call(KAFKA_APIS.ApiVersions, 3, { clientSoftwareName }));
+  const commit = async (): Promise<number> => {
+    const request = {
+      transactionalId: INIT.transactionalId,
+      ...producer.producer,
+      committed: true,
+    };
+    return (await world.wait(client.call(KAFKA_APIS.EndTxn, 5, request))).errorCode;
+  };
+  return { name, producer, commit };
+}
+
+test("Java's commit that overtakes its records is repeated, in each transaction", async () => {
+  const { name, producer, commit } = await beginAs('apache-kafka-java');
+  for (const pair of ['a=1', 'b=2']) {
+    expect(await commit()).toBe(K.CONCURRENT_TRANSACTIONS);
+    expect([await producer.send(name, pair), await producer.end('commit')]).toEqual([0, 0]);
+  }
+});
+
+test.each([
+  ['apache-kafka-java', K.CONCURRENT_TRANSACTIONS],
+  ['kgo', K.INVALID_TXN_STATE],
+])('a commit of %s that no records follow fails', async (library, firstCode) => {
+  const { commit } = await beginAs(library);
+  expect([await commit(), await commit()]).toEqual([firstCode, K.INVALID_TXN_STATE]);
 });

@@ -8,6 +8,7 @@ import { failureOf } from './call.ts';
 import type { KafkaCall } from './call.ts';
 import { inGroup, withCodes } from './groupCall.ts';
 import { codeOf, offsetsIn } from './groupOffsets.ts';
+import { identifyLibrary } from './redirects/clientLibrary.ts';
 
 type Apis = typeof KAFKA_APIS;
 
@@ -93,13 +94,26 @@ export async function endTxn(
   request: RequestOf<Apis['EndTxn']>,
   call: KafkaCall,
 ): Promise<ResponseOf<Apis['EndTxn']>> {
+  const claim = claimOf(request, call);
   try {
-    return await call.services.transactions.end(
-      call.principal,
-      claimOf(request, call),
-      request.committed,
-    );
+    return await call.services.transactions.end(call.principal, claim, request.committed);
   } catch (error) {
-    return { errorCode: transactionFailureOf(call, error) };
+    const errorCode = transactionFailureOf(call, error);
+    const mayBeEarly = request.committed && errorCode === K.INVALID_TXN_STATE;
+    return {
+      errorCode: mayBeEarly && defersCommit(claim, call) ? K.CONCURRENT_TRANSACTIONS : errorCode,
+    };
   }
+}
+
+/**
+ * A race in Java's sender thread can send a commit before the records that open its transaction.
+ * INVALID_TXN_STATE would end that producer, whereas a retry waits for the records (ADR 0221).
+ */
+function defersCommit(claim: TransactionClaim, { principal, session }: KafkaCall): boolean {
+  if (!claim.ownsEpoch || identifyLibrary(principal) !== 'java') return false;
+  const { producerId, producerEpoch } = claim;
+  const last = session.deferredCommit;
+  session.deferredCommit = { producerId, producerEpoch };
+  return last?.producerId !== producerId || last.producerEpoch !== producerEpoch;
 }
