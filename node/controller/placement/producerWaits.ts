@@ -3,6 +3,7 @@
  * coordinator, or the members of its former groups may not know their new one (ADR 0450).
  */
 import { supports } from '../../../base/cluster/features.ts';
+import { orNull } from '../../../base/orNull.ts';
 import type { Clock } from '../../../base/system/clock.ts';
 import type { NodeId } from '../../../base/units.ts';
 import {
@@ -10,7 +11,6 @@ import {
   COUNT_FRAGILE_PRODUCERS,
 } from '../../../protocol/peer/nodeFacts.ts';
 import type { MetadataService } from '../../metadata/types.ts';
-import { askForProducers } from '../../peers/askForProducers.ts';
 import type { PeerRpc } from '../../peers/types.ts';
 import type { LeavingNode } from '../../state/types.ts';
 import type { Sessions } from '../liveness/sessions.ts';
@@ -19,6 +19,7 @@ import type { Sessions } from '../liveness/sessions.ts';
 export const PRODUCER_WAIT_MS_MAX = 360_000;
 /** A producer moves its writes at one refresh, and forgets the node at the next. */
 export const SEEKER_REFRESHES = 2;
+const REQUEST_TIMEOUT_MS = 2000;
 
 export interface ProducerWaitsOptions {
   readonly clock: Clock;
@@ -66,13 +67,14 @@ export class ProducerWaits {
 
   async #ask(address: string, wait: Wait): Promise<void> {
     const { rpc, metadata } = this.#options;
-    const [hasWriters, hasSeekers] = await Promise.all([
-      askForProducers(rpc, address, COUNT_FRAGILE_PRODUCERS),
-      supports(metadata.state, 'coordinatorSeekers') &&
-        askForProducers(rpc, address, COUNT_COORDINATOR_SEEKERS),
+    const [writers, seekers] = await Promise.all([
+      orNull(rpc.call(address, COUNT_FRAGILE_PRODUCERS, null, REQUEST_TIMEOUT_MS)),
+      supports(metadata.state, 'coordinatorSeekers')
+        ? orNull(rpc.call(address, COUNT_COORDINATOR_SEEKERS, null, REQUEST_TIMEOUT_MS))
+        : { count: 0 },
     ]);
-    if (hasWriters === null || hasSeekers === null) return;
-    if (hasWriters) wait.awaited = 'writers';
-    else wait.awaited = hasSeekers ? 'seekers' : 'nobody';
+    if (writers === null || seekers === null) return;
+    if (writers.count > 0) wait.awaited = 'writers';
+    else wait.awaited = seekers.count > 0 ? 'seekers' : 'nobody';
   }
 }

@@ -58,8 +58,8 @@ export async function metadata(request: Request, call: KafkaCall): Promise<Respo
 }
 
 /**
- * kafkajs asks any listed broker for its transaction's coordinator, so it has to forget a node
- * before that leaves. It closes its connection then, which must not cut off a write (ADR 0450).
+ * kafkajs asks any listed broker for its transaction's coordinator, so a node is omitted before it
+ * leaves. kafkajs then disconnects from it, which must not cut off a write (ADR 0450).
  */
 async function findDispensable(
   brokers: readonly Broker[],

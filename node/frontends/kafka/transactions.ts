@@ -4,6 +4,7 @@ import type { RequestOf, ResponseOf } from '../../../protocol/kafka/api.ts';
 import { KAFKA_ERROR as K } from '../../../protocol/kafka/errors.ts';
 import type { KAFKA_APIS, KafkaApiName } from '../../../protocol/kafka/messages/index.ts';
 import type { TransactionClaim } from '../../coordinators/transactions/transactions.ts';
+import { isSame } from '../../state/handlers/transactionContent.ts';
 import { failureOf } from './call.ts';
 import type { KafkaCall } from './call.ts';
 import { inGroup, withCodes } from './groupCall.ts';
@@ -115,5 +116,5 @@ function defersCommit(claim: TransactionClaim, { principal, session }: KafkaCall
   const { producerId, producerEpoch } = claim;
   const last = session.deferredCommit;
   session.deferredCommit = { producerId, producerEpoch };
-  return last?.producerId !== producerId || last.producerEpoch !== producerEpoch;
+  return last === null || !isSame(last, claim);
 }
