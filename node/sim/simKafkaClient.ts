@@ -19,6 +19,7 @@ interface Waiting {
 export class SimKafkaClient {
   readonly stream: ByteStream;
   isClosed = false;
+  clientId = 'test';
   readonly #waiting: Waiting[] = [];
   #nextId = 1;
 
@@ -62,7 +63,8 @@ export class SimKafkaClient {
 
   /** Sends a request that has no response. */
   send<Api extends AnyKafkaApi>(api: Api, version: number, request: SentBy<Api>): void {
-    this.stream.write(encodeRequest(api, { version, correlationId: this.#nextId }, request));
+    const header = { version, correlationId: this.#nextId, clientId: this.clientId };
+    this.stream.write(encodeRequest(api, header, request));
     this.#nextId += 1;
   }
 }

@@ -99,8 +99,9 @@ export class KafkaTransactor {
     return assertDefined(topics[0]?.partitions[0], 'A partition has a result').errorCode;
   }
 
-  async end(outcome: 'commit' | 'abort'): Promise<number> {
+  async end(outcome: 'commit' | 'abort', client = this.#world.connect(this.node)): Promise<number> {
     const request = { ...this.#claim, committed: outcome === 'commit' };
-    return this.#adopt(await this.#world.via(this.node)(EndTxn, this.#isVersion2 ? 5 : 4, request));
+    const response = client.call(EndTxn, this.#isVersion2 ? 5 : 4, request);
+    return this.#adopt(await this.#world.wait(response));
   }
 }

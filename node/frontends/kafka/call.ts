@@ -19,7 +19,7 @@ const MESSAGE_LENGTH_MAX = 1000;
 export interface KafkaSessionState extends ProducerConnection {
   /** How the client wants to authenticate; null before it has said so. */
   mechanism: string | null;
-  /** Who last had to repeat a commit, because it may have overtaken its records. */
+  /** Who has yet to repeat a commit, because it may have overtaken its records. */
   deferredCommit: Producer | null;
   readonly fetches: FetchSessionSlot;
   readonly redirects: RackRedirects;
@@ -37,7 +37,7 @@ export interface KafkaCall {
   readonly version: number;
   /** When the request was read. */
   readonly readMs: number;
-  /** For people. */
+  /** The id that the client gives itself, and where it connects from. */
   readonly client: { readonly id: string; readonly address: string };
 }
 

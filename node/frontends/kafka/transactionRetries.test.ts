@@ -45,37 +45,54 @@ test('a node that has just restarted does not call transactions unsupported', as
   expect([0, K.COORDINATOR_NOT_AVAILABLE]).toContain((await world.wait(response)).errorCode);
 });
 
-/** A producer whose commits go over one connection, on which it has named its library. */
-async function beginAs(clientSoftwareName: string) {
+const JAVA = 'apache-kafka-java';
+
+/** A producer that ends its transactions over one connection, on which it has named its library. */
+async function beginAs(clientSoftwareName: string, { kip890 = 2, clientId = 'producer-id' } = {}) {
   const { world } = await begin();
   const { name } = await world.create({});
-  const producer = new KafkaTransactor(world, INIT.transactionalId, 2);
+  const producer = new KafkaTransactor(world, INIT.transactionalId, kip890);
   expect(await producer.init()).toBe(0);
   const client = world.connect(0);
+  client.clientId = clientId;
   await world.wait(client.call(KAFKA_APIS.ApiVersions, 3, { clientSoftwareName }));
-  const commit = async (): Promise<number> => {
-    const request = {
-      transactionalId: INIT.transactionalId,
-      ...producer.producer,
-      committed: true,
-    };
-    return (await world.wait(client.call(KAFKA_APIS.EndTxn, 5, request))).errorCode;
-  };
-  return { name, producer, commit };
+  const end = (outcome: 'commit' | 'abort'): Promise<number> => producer.end(outcome, client);
+  const send = (pair: string): Promise<number> => producer.send(name, pair);
+  return { producer, send, end };
 }
 
-test("Java's commit that overtakes its records is repeated, in each transaction", async () => {
-  const { name, producer, commit } = await beginAs('apache-kafka-java');
-  for (const pair of ['a=1', 'b=2']) {
-    expect(await commit()).toBe(K.CONCURRENT_TRANSACTIONS);
-    expect([await producer.send(name, pair), await producer.end('commit')]).toEqual([0, 0]);
+test.each([1, 2])(
+  "Java's commit waits for the records that it may have overtaken, in version %i of KIP-890",
+  async (kip890) => {
+    const { send, end } = await beginAs(JAVA, { kip890 });
+    for (const earlier of [['a=1'], [], ['b=1', 'c=1']]) {
+      for (const pair of earlier) expect(await send(pair)).toBe(0);
+      expect(await end('commit')).toBe(K.CONCURRENT_TRANSACTIONS);
+      expect([await send('last=1'), await end('commit')]).toEqual([0, 0]);
+    }
+  },
+);
+
+test("a commit that Java has given up does not count as the next one's first try", async () => {
+  const { producer, send, end } = await beginAs(JAVA, { kip890: 1 });
+  for (const giveUp of [() => end('abort'), () => producer.init()]) {
+    expect([await send('a=1'), await end('commit')]).toEqual([0, K.CONCURRENT_TRANSACTIONS]);
+    expect(await giveUp()).toBe(0);
   }
+  expect([await send('a=1'), await end('commit')]).toEqual([0, K.CONCURRENT_TRANSACTIONS]);
+});
+
+test("Java's commit that no records follow fails", async () => {
+  const { end } = await beginAs(JAVA);
+  const codes = [await end('commit'), await end('commit')];
+  expect(codes).toEqual([K.CONCURRENT_TRANSACTIONS, K.INVALID_TXN_STATE]);
 });
 
 test.each([
-  ['apache-kafka-java', K.CONCURRENT_TRANSACTIONS],
-  ['kgo', K.INVALID_TXN_STATE],
-])('a commit of %s that no records follow fails', async (library, firstCode) => {
-  const { commit } = await beginAs(library);
-  expect([await commit(), await commit()]).toEqual([firstCode, K.INVALID_TXN_STATE]);
+  [JAVA, 'producer-id', 'abort'],
+  [JAVA, 'app-1f0c-StreamThread-1-producer', 'commit'],
+  ['kgo', 'kgo', 'commit'],
+] as const)('%s with the id %s can %s at once', async (library, clientId, outcome) => {
+  const { send, end } = await beginAs(library, { clientId });
+  expect([await send('a=1'), await end(outcome)]).toEqual([0, 0]);
 });

@@ -95,26 +95,26 @@ export async function endTxn(
   request: RequestOf<Apis['EndTxn']>,
   call: KafkaCall,
 ): Promise<ResponseOf<Apis['EndTxn']>> {
+  const { services, principal, session } = call;
   const claim = claimOf(request, call);
+  const isRepeated = session.deferredCommit !== null && isSame(session.deferredCommit, claim);
+  session.deferredCommit = null;
+  if (request.committed && !isRepeated && mayOvertake(call)) {
+    session.deferredCommit = { producerId: claim.producerId, producerEpoch: claim.producerEpoch };
+    return { errorCode: K.CONCURRENT_TRANSACTIONS };
+  }
   try {
-    return await call.services.transactions.end(call.principal, claim, request.committed);
+    return await services.transactions.end(principal, claim, request.committed);
   } catch (error) {
-    const errorCode = transactionFailureOf(call, error);
-    const mayBeEarly = request.committed && errorCode === K.INVALID_TXN_STATE;
-    return {
-      errorCode: mayBeEarly && defersCommit(claim, call) ? K.CONCURRENT_TRANSACTIONS : errorCode,
-    };
+    return { errorCode: transactionFailureOf(call, error) };
   }
 }
 
 /**
- * A race in Java's sender thread can send a commit before the records that open its transaction.
- * INVALID_TXN_STATE would end that producer, whereas a retry waits for the records (ADR 0221).
+ * A race in Java's sender thread can send a commit before the transaction's last records, and
+ * nothing in the request shows it. A repeated commit always follows them (ADR 0221). Kafka Streams
+ * flushes before it commits.
  */
-function defersCommit(claim: TransactionClaim, { principal, session }: KafkaCall): boolean {
-  if (!claim.ownsEpoch || identifyLibrary(principal) !== 'java') return false;
-  const { producerId, producerEpoch } = claim;
-  const last = session.deferredCommit;
-  session.deferredCommit = { producerId, producerEpoch };
-  return last === null || !isSame(last, claim);
+function mayOvertake({ principal, client }: KafkaCall): boolean {
+  return identifyLibrary(principal) === 'java' && !client.id.includes('-StreamThread-');
 }
