@@ -53,8 +53,8 @@ async function start(clientSoftwareName = 'kafkajs', isIdempotent = true) {
     }
   }
 
-  async function setLeaving(isLeaving: boolean) {
-    const command = { type: 'SetLeaving', nodeId: machine.nodeId, isLeaving, nowMs: 1 } as const;
+  async function setLeaving(isLeaving: boolean, { nodeId } = machine) {
+    const command = { type: 'SetLeaving', nodeId, isLeaving, nowMs: 1 } as const;
     await world.wait(findLeader().parts!.metadata.asLeader()(command));
   }
 
@@ -166,4 +166,17 @@ test('transactional kafkajs forgets a leaving node, but only after the last writ
   await setLeaving(true);
   client.stream.destroy();
   expect(await leavesWithin(LEAVE_MS)).toBe(true);
+});
+
+test('transactional kafkajs keeps a leaving node while that leads the metadata', async () => {
+  const { world, findLeader, setLeaving } = await start();
+  await setLeaving(false);
+  const leader = findLeader();
+  const seeker = world.connect(3);
+  await world.wait(seeker.call(FindCoordinator, 2, LOOKUP));
+  await setLeaving(true, leader);
+  await world.run(50);
+  const { brokers } = await world.wait(seeker.call(Metadata, 6, { topics: [] }));
+  expect(findLeader()).toBe(leader);
+  expect(brokers.map(({ nodeId }) => nodeId)).toContain(leader.nodeId);
 });
