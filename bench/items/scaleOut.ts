@@ -10,6 +10,7 @@ import { table } from '../report.ts';
 import { drawTimelines } from '../scaleOut/chart.ts';
 import { type Side, startKafka, startWalrus } from '../scaleOut/sides.ts';
 import { type Interval, NODES_AFTER, type Timeline, sum, summarize } from '../scaleOut/timeline.ts';
+import { fullNumber } from '../stats.ts';
 import type { BenchContext, Figure, Measurement } from '../types.ts';
 
 const DRIVER_SOURCE = path.resolve(import.meta.dirname, '../scaleOut/ScaleOutDriver.java');
@@ -61,7 +62,7 @@ export class ScaleOut implements Measurement {
     const columns = timelines.map(summarize);
     const rows = (columns[0] ?? []).map(({ label, unit }, row) => [
       `${label}, ${unit}`,
-      ...columns.map((figures) => figures[row]?.values[0]?.toFixed(0) ?? ''),
+      ...columns.map((figures) => fullNumber(figures[row]?.values[0] ?? NaN)),
     ]);
     fs.writeFileSync(path.join(ROOT, 'docs/images/scale-out.svg'), drawTimelines(timelines));
     rewriteMarked(path.join(ROOT, 'docs/benchmarks.md'), 'scale-out', [
