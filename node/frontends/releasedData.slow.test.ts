@@ -20,7 +20,7 @@ import { committedOffsetOf } from '../state/queries.ts';
 import { TieredCluster } from '../testing/tiering/tieredCluster.ts';
 
 const TEST_MS_MAX = 60_000;
-const RELEASES = ['0.4.0', '0.5.0', '0.6.0', '0.7.0', '0.8.0', '0.9.0'];
+const RELEASES = ['0.4.0', '0.5.0', '0.6.0', '0.7.0', '0.8.0', '0.9.0', '0.10.0'];
 
 type Records = Record<string, string[]>;
 

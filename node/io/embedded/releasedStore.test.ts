@@ -11,7 +11,7 @@ import { extractArchive } from '../../../base/testing/archive.ts';
 import { openStore } from './index.ts';
 
 const SINGLE_SEGMENT = ['0.1.0', '0.2.0', '0.3.0', '0.4.0', '0.5.0', '0.6.0'];
-const TRIMMED = ['0.7.0', '0.8.0', '0.9.0'];
+const TRIMMED = ['0.7.0', '0.8.0', '0.9.0', '0.10.0'];
 const RELEASES = [
   ...SINGLE_SEGMENT.map((release) => ({ release, startOffset: 0, retention: {}, billing: 0 })),
   ...TRIMMED.map((release) => ({

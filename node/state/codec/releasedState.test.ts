@@ -50,6 +50,7 @@ test.each([
   'snapshot-9.hex',
   'snapshot-10.hex',
   'snapshot-11.hex',
+  'snapshot-12.hex',
 ])('the released %s is read whole', (file) => {
   const hex = linesOf(file).join('');
   const state = decodeSnapshot(fromHex(hex));
@@ -67,6 +68,7 @@ test.each([
   ['0.7.0', 'log-7.txt', 'snapshot-9.hex'],
   ['0.8.0', 'log-8.txt', 'snapshot-10.hex'],
   ['0.9.0', 'log-9.txt', 'snapshot-11.hex'],
+  ['0.10.0', 'log-10.txt', 'snapshot-12.hex'],
 ])('a log of release %s leads to the same results and the same snapshot', (_, log, snapshot) => {
   const machine = new MetadataStateMachine();
   for (const line of linesOf(log)) {
