@@ -1,2 +1,2 @@
 /** The version reported to users and peers. `npm version` copies it here from package.json. */
-export const SOFTWARE_VERSION = '0.10.0';
+export const SOFTWARE_VERSION = '0.11.0-dev';

@@ -8,9 +8,9 @@ metadata:
   labels:
     app.kubernetes.io/name: walrus-operator
     app.kubernetes.io/instance: walrus
-    app.kubernetes.io/version: "0.10.0"
+    app.kubernetes.io/version: "0.11.0-dev"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: walrus-0.10.0
+    helm.sh/chart: walrus-0.11.0-dev
 spec:
   maxUnavailable: 1
   selector:
@@ -27,9 +27,9 @@ metadata:
   labels:
     app.kubernetes.io/name: walrus-operator
     app.kubernetes.io/instance: walrus
-    app.kubernetes.io/version: "0.10.0"
+    app.kubernetes.io/version: "0.11.0-dev"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: walrus-0.10.0
+    helm.sh/chart: walrus-0.11.0-dev
 ---
 # Source: walrus/templates/rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -39,9 +39,9 @@ metadata:
   labels:
     app.kubernetes.io/name: walrus-operator
     app.kubernetes.io/instance: walrus
-    app.kubernetes.io/version: "0.10.0"
+    app.kubernetes.io/version: "0.11.0-dev"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: walrus-0.10.0
+    helm.sh/chart: walrus-0.11.0-dev
 rules:
   - apiGroups: [walrus.io]
     resources: [walrusclusters]
@@ -120,9 +120,9 @@ metadata:
   labels:
     app.kubernetes.io/name: walrus-operator
     app.kubernetes.io/instance: walrus
-    app.kubernetes.io/version: "0.10.0"
+    app.kubernetes.io/version: "0.11.0-dev"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: walrus-0.10.0
+    helm.sh/chart: walrus-0.11.0-dev
 rules:
   - apiGroups: [walrus.io]
     resources: [walrustopics, walrususers]
@@ -136,9 +136,9 @@ metadata:
   labels:
     app.kubernetes.io/name: walrus-operator
     app.kubernetes.io/instance: walrus
-    app.kubernetes.io/version: "0.10.0"
+    app.kubernetes.io/version: "0.11.0-dev"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: walrus-0.10.0
+    helm.sh/chart: walrus-0.11.0-dev
 rules:
   - apiGroups: [walrus.io]
     resources: [walrusclusters, walrustopics, walrususers, walrusmirrors]
@@ -152,9 +152,9 @@ metadata:
   labels:
     app.kubernetes.io/name: walrus-operator
     app.kubernetes.io/instance: walrus
-    app.kubernetes.io/version: "0.10.0"
+    app.kubernetes.io/version: "0.11.0-dev"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: walrus-0.10.0
+    helm.sh/chart: walrus-0.11.0-dev
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -174,9 +174,9 @@ metadata:
   labels:
     app.kubernetes.io/name: walrus-operator
     app.kubernetes.io/instance: walrus
-    app.kubernetes.io/version: "0.10.0"
+    app.kubernetes.io/version: "0.11.0-dev"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: walrus-0.10.0
+    helm.sh/chart: walrus-0.11.0-dev
 rules:
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
@@ -195,9 +195,9 @@ metadata:
   labels:
     app.kubernetes.io/name: walrus-operator
     app.kubernetes.io/instance: walrus
-    app.kubernetes.io/version: "0.10.0"
+    app.kubernetes.io/version: "0.11.0-dev"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: walrus-0.10.0
+    helm.sh/chart: walrus-0.11.0-dev
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -216,9 +216,9 @@ metadata:
   labels:
     app.kubernetes.io/name: walrus-operator
     app.kubernetes.io/instance: walrus
-    app.kubernetes.io/version: "0.10.0"
+    app.kubernetes.io/version: "0.11.0-dev"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: walrus-0.10.0
+    helm.sh/chart: walrus-0.11.0-dev
 spec:
   replicas: 2
   selector:
@@ -262,12 +262,12 @@ spec:
           type: RuntimeDefault
       containers:
         - name: operator
-          image: registry.invalid/walrus:0.10.0
+          image: registry.invalid/walrus:0.11.0-dev
           imagePullPolicy: IfNotPresent
           args:
             - operator
             - --lease-name=walrus-operator
-            - --image=registry.invalid/walrus:0.10.0
+            - --image=registry.invalid/walrus:0.11.0-dev
             - --image-repository=registry.invalid/walrus
             - --log-level=info
             - --resync=15

@@ -37,6 +37,10 @@ export const FEATURES = {
   detachedAncestors: 10,
   /** The peer request CountCoordinatorSeekers. */
   coordinatorSeekers: 10,
+
+  // Release 0.11.0, snapshot 13
+  /** A commit or a deletion discards the offsets that open transactions staged before it. */
+  supersededOffsets: 11,
 } as const;
 
 export type Feature = keyof typeof FEATURES;

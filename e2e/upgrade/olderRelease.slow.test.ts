@@ -14,7 +14,14 @@ import { Cluster, WHOLE_MS_MAX } from '../launcher/cluster.ts';
 import { NODE_COMMAND } from '../launcher/nodeProcess.ts';
 import type { NodeProcess } from '../launcher/nodeProcess.ts';
 import { valuesOf } from './applications.ts';
-import { RELEASES, checkOut, isKnown, releasedLevel, testedReleases } from './released.ts';
+import {
+  RELEASES,
+  checkOut,
+  isKnown,
+  isLatestTested,
+  releasedLevel,
+  testedReleases,
+} from './released.ts';
 import type { Release } from './released.ts';
 
 const TEST_MS_MAX = 300_000;
@@ -92,11 +99,9 @@ async function expectEverything({ clientAddress }: NodeProcess): Promise<void> {
 
 const OLDER_RELEASES = (Object.keys(RELEASES) as Release[]).filter(predatesOldestPeer);
 const LAST_OLDER = OLDER_RELEASES.at(-1)!;
-/** The suite of the previous release, which every commit passes, also tries the one before it. */
+/** The suite that every commit passes also tries the latest release that cannot roll. */
 const TESTED = OLDER_RELEASES.filter(
-  (version) =>
-    testedReleases().includes(version) ||
-    (version === LAST_OLDER && testedReleases().includes(OLDEST_PEER_VERSION)),
+  (version) => testedReleases().includes(version) || (version === LAST_OLDER && isLatestTested()),
 );
 
 for (const version of TESTED) {

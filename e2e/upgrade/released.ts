@@ -26,6 +26,11 @@ export function testedReleases(): Release[] {
   return tested;
 }
 
+/** Whether this is the suite of the latest release, which every commit passes. */
+export function isLatestTested(): boolean {
+  return testedReleases().at(-1) === Object.keys(RELEASES).at(-1);
+}
+
 /** Each release has added one feature level. */
 export function releasedLevel(version: Release): number {
   return Object.keys(RELEASES).indexOf(version) + 1;

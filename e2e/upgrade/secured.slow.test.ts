@@ -11,7 +11,7 @@ import { Cluster, WHOLE_MS_MAX } from '../launcher/cluster.ts';
 import { logWith } from '../launcher/logs.ts';
 import { NODE_COMMAND, createNodes } from '../launcher/nodeProcess.ts';
 import { sendNumbers, valuesOf } from './applications.ts';
-import { RELEASES, checkOut, isKnown, testedReleases } from './released.ts';
+import { RELEASES, checkOut, isKnown, isLatestTested } from './released.ts';
 
 const TEST_MS_MAX = 400_000;
 const TOPIC = 'orders';
@@ -91,17 +91,17 @@ async function expectWeakerNodeRefused(cluster: Cluster): Promise<void> {
   await cluster.waitUntilReady();
 }
 
-const lastRelease = RELEASES['0.9.0'];
+const oldestPeer = RELEASES['0.9.0'];
 // A clone without history has nothing to begin with.
-const testOfHistory = isKnown(lastRelease) ? test : test.skip;
+const testOfHistory = isKnown(oldestPeer) ? test : test.skip;
 
-if (testedReleases().includes('0.9.0'))
+if (isLatestTested())
   testOfHistory(
     'a secured cluster of 0.9.0 is upgraded, rotates its token, and admits no stranger',
     async () => {
       const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'walrus-secured-'));
       cleanups.push(() => fs.rmSync(directory, { recursive: true, force: true }));
-      const released = checkOut(lastRelease, path.join(directory, 'released'));
+      const released = checkOut(oldestPeer, path.join(directory, 'released'));
       const tokenFile = path.join(directory, 'token');
       fs.writeFileSync(tokenFile, 'first\n');
       const { cluster, client } = await startSecured(directory, released, tokenFile);

@@ -4,8 +4,7 @@ import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { assertDefined } from '../../base/assert.ts';
-import { FEATURE_LEVEL_MIN } from '../../base/cluster/features.ts';
-import { OLDEST_PEER_VERSION } from '../../base/cluster/oldestPeer.ts';
+import { predatesOldestPeer } from '../../base/cluster/oldestPeer.ts';
 import { SOFTWARE_VERSION } from '../../base/version.ts';
 import { connect, isWalrusError } from '../../client/index.ts';
 import type { Client } from '../../client/index.ts';
@@ -22,14 +21,14 @@ import { NODE_COMMAND } from '../launcher/nodeProcess.ts';
 import { AGED_TOPICS, age, expectAgedRecords } from './agedData.ts';
 import { type Load, WINDOW, applicationsOf, sendNumbers, valuesOf } from './applications.ts';
 import { KAFKA_TOPIC, KafkaUse, NEW_GROUP, NEW_TOPIC } from './kafkaUse.ts';
-import { RELEASES, checkOut, isKnown, testedReleases } from './released.ts';
+import { RELEASES, checkOut, isKnown, releasedLevel, testedReleases } from './released.ts';
+import type { Release } from './released.ts';
 
 const TEST_MS_MAX = 400_000;
-const COMMIT = RELEASES[OLDEST_PEER_VERSION];
 const TOPIC = 'orders';
 /** Rounds that each load completes after each restart, so that every mix of versions serves it. */
 const ROUNDS_PER_RESTART = 2;
-/** Unlike the previous release, this version rejects new ACLs while access control is off. */
+/** Nodes reject new ACLs while access control is off. */
 const ACCEPTS_ACLS = ['--access-control', 'log'];
 
 const cleanups: (() => Promise<void> | void)[] = [];
@@ -77,7 +76,7 @@ async function roll(
 ): Promise<void> {
   for (const node of cluster.nodes) {
     await node.stop();
-    cluster.startNode(node, { command, extra: command === NODE_COMMAND ? ACCEPTS_ACLS : [] });
+    cluster.startNode(node, { command });
     await cluster.waitUntilReady();
     await waitFor('its replicas are complete', TEST_MS_MAX, async () => {
       return (await cluster.segments([TOPIC]))?.lackingCount === 0;
@@ -93,12 +92,12 @@ interface Released {
   readonly command: readonly string[];
 }
 
-async function start(hasStore: boolean): Promise<Released> {
+async function start(version: Release, hasStore: boolean): Promise<Released> {
   const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'walrus-upgrade-'));
   cleanups.push(() => fs.rmSync(directory, { recursive: true, force: true }));
   const folder = path.join(directory, 'released');
-  const command = checkOut(COMMIT, folder);
-  const settings = ['--max-segment-age', '2s', '--shutdown-timeout', '5s'];
+  const command = checkOut(RELEASES[version], folder);
+  const settings = ['--max-segment-age', '2s', '--shutdown-timeout', '5s', ...ACCEPTS_ACLS];
   if (hasStore) settings.push('--object-store', path.join(directory, 'bucket'));
   const cluster = await Cluster.start({ nodesCount: 3, directory, command, settings });
   cleanups.push(() => cluster.end());
@@ -156,8 +155,7 @@ async function upgrade(
 }
 
 /** Upgrades under the load of Kafka's protocol too, and then uses the release's own library. */
-async function upgradeWithKafka(released: Released): Promise<void> {
-  const level = FEATURE_LEVEL_MIN;
+async function upgradeWithKafka(released: Released, level: number): Promise<void> {
   const { cluster, client, folder } = released;
   await waitFor('its level', TEST_MS_MAX, async () => (await finishUpgrade(cluster)) === level);
   const kafka = new KafkaUse(cluster.addresses, client);
@@ -210,14 +208,14 @@ async function expectNoRollback({ cluster, command }: Released): Promise<void> {
 }
 
 // One at a time: a single cluster under these loads keeps a core busy.
-if (testedReleases().includes(OLDEST_PEER_VERSION)) {
+for (const version of testedReleases().filter((each) => !predatesOldestPeer(each))) {
   // A clone without history has nothing to begin with.
-  const testOfHistory = isKnown(COMMIT) ? test : test.skip;
+  const testOfHistory = isKnown(RELEASES[version]) ? test : test.skip;
   testOfHistory(
-    'a cluster of the previous release rolls to this version, back and forward again under load',
+    `a cluster of ${version} rolls to this version, back and forward again under load`,
     async () => {
-      const released = await start(true);
-      await upgradeWithKafka(released);
+      const released = await start(version, true);
+      await upgradeWithKafka(released, releasedLevel(version));
       await expectNoRollback(released);
       await expectRestorable(released, 'ledger');
       const { nodes } = await released.client.admin.describeCluster();
@@ -228,9 +226,9 @@ if (testedReleases().includes(OLDEST_PEER_VERSION)) {
   );
 
   testOfHistory(
-    'an aged cluster of the previous release keeps every record through the same steps',
+    `an aged cluster of ${version} keeps every record through the same steps`,
     async () => {
-      const released = await start(false);
+      const released = await start(version, false);
       const { cluster, client } = released;
       await age(client);
       expect((await cluster.segments(AGED_TOPICS))?.count).toBeGreaterThan(2000);

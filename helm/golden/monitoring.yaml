@@ -9,8 +9,8 @@ metadata:
     app.kubernetes.io/instance: walrus
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: walrus-operator
-    app.kubernetes.io/version: 0.10.0
-    helm.sh/chart: walrus-0.10.0
+    app.kubernetes.io/version: 0.11.0-dev
+    helm.sh/chart: walrus-0.11.0-dev
     release: prom
 spec:
   selector:
@@ -33,8 +33,8 @@ metadata:
     app.kubernetes.io/instance: walrus
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: walrus-operator
-    app.kubernetes.io/version: 0.10.0
-    helm.sh/chart: walrus-0.10.0
+    app.kubernetes.io/version: 0.11.0-dev
+    helm.sh/chart: walrus-0.11.0-dev
     release: prom
 spec:
   groups:

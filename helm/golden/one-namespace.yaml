@@ -8,9 +8,9 @@ metadata:
   labels:
     app.kubernetes.io/name: walrus-operator
     app.kubernetes.io/instance: walrus
-    app.kubernetes.io/version: "0.10.0"
+    app.kubernetes.io/version: "0.11.0-dev"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: walrus-0.10.0
+    helm.sh/chart: walrus-0.11.0-dev
 spec:
   maxUnavailable: 1
   selector:
@@ -27,9 +27,9 @@ metadata:
   labels:
     app.kubernetes.io/name: walrus-operator
     app.kubernetes.io/instance: walrus
-    app.kubernetes.io/version: "0.10.0"
+    app.kubernetes.io/version: "0.11.0-dev"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: walrus-0.10.0
+    helm.sh/chart: walrus-0.11.0-dev
 ---
 # Source: walrus/templates/rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -40,9 +40,9 @@ metadata:
   labels:
     app.kubernetes.io/name: walrus-operator
     app.kubernetes.io/instance: walrus
-    app.kubernetes.io/version: "0.10.0"
+    app.kubernetes.io/version: "0.11.0-dev"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: walrus-0.10.0
+    helm.sh/chart: walrus-0.11.0-dev
 rules:
   - apiGroups: [walrus.io]
     resources: [walrusclusters]
@@ -114,9 +114,9 @@ metadata:
   labels:
     app.kubernetes.io/name: walrus-operator
     app.kubernetes.io/instance: walrus
-    app.kubernetes.io/version: "0.10.0"
+    app.kubernetes.io/version: "0.11.0-dev"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: walrus-0.10.0
+    helm.sh/chart: walrus-0.11.0-dev
 rules:
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
@@ -135,9 +135,9 @@ metadata:
   labels:
     app.kubernetes.io/name: walrus-operator
     app.kubernetes.io/instance: walrus
-    app.kubernetes.io/version: "0.10.0"
+    app.kubernetes.io/version: "0.11.0-dev"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: walrus-0.10.0
+    helm.sh/chart: walrus-0.11.0-dev
 rules:
   - apiGroups: [walrus.io]
     resources: [walrustopics, walrususers]
@@ -152,9 +152,9 @@ metadata:
   labels:
     app.kubernetes.io/name: walrus-operator
     app.kubernetes.io/instance: walrus
-    app.kubernetes.io/version: "0.10.0"
+    app.kubernetes.io/version: "0.11.0-dev"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: walrus-0.10.0
+    helm.sh/chart: walrus-0.11.0-dev
 rules:
   - apiGroups: [walrus.io]
     resources: [walrusclusters, walrustopics, walrususers, walrusmirrors]
@@ -169,9 +169,9 @@ metadata:
   labels:
     app.kubernetes.io/name: walrus-operator
     app.kubernetes.io/instance: walrus
-    app.kubernetes.io/version: "0.10.0"
+    app.kubernetes.io/version: "0.11.0-dev"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: walrus-0.10.0
+    helm.sh/chart: walrus-0.11.0-dev
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -190,9 +190,9 @@ metadata:
   labels:
     app.kubernetes.io/name: walrus-operator
     app.kubernetes.io/instance: walrus
-    app.kubernetes.io/version: "0.10.0"
+    app.kubernetes.io/version: "0.11.0-dev"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: walrus-0.10.0
+    helm.sh/chart: walrus-0.11.0-dev
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -211,9 +211,9 @@ metadata:
   labels:
     app.kubernetes.io/name: walrus-operator
     app.kubernetes.io/instance: walrus
-    app.kubernetes.io/version: "0.10.0"
+    app.kubernetes.io/version: "0.11.0-dev"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: walrus-0.10.0
+    helm.sh/chart: walrus-0.11.0-dev
 spec:
   replicas: 2
   selector:
@@ -257,12 +257,12 @@ spec:
           type: RuntimeDefault
       containers:
         - name: operator
-          image: registry.invalid/walrus:0.10.0
+          image: registry.invalid/walrus:0.11.0-dev
           imagePullPolicy: IfNotPresent
           args:
             - operator
             - --lease-name=walrus-operator
-            - --image=registry.invalid/walrus:0.10.0
+            - --image=registry.invalid/walrus:0.11.0-dev
             - --image-repository=registry.invalid/walrus
             - --log-level=info
             - --resync=15
@@ -318,7 +318,7 @@ metadata:
   namespace: sea
   labels:
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: walrus-0.10.0
+    helm.sh/chart: walrus-0.11.0-dev
   annotations:
     # Neither an uninstall nor an upgrade without `cluster.enabled` deletes a cluster, which is data: by Helm, and by Argo CD.
     helm.sh/resource-policy: keep

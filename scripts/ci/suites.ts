@@ -2,6 +2,7 @@
  * The one table of suites (docs/testing.md). Nothing here depends on the commit or the time.
  * suites.test.ts checks that every test belongs to a suite, and that the gate fits its budget.
  */
+import { predatesOldestPeer } from '../../base/cluster/oldestPeer.ts';
 import { RELEASES } from '../release/releases.ts';
 import { SOURCES, sourceFiles } from '../sourceFiles.ts';
 import { SEED } from './explore.ts';
@@ -58,8 +59,13 @@ const NODE = [...SETUP, ...NODE_FOLDERS, ...NO_TESTS];
 const CLUSTER = [...NODE, 'cli', 'e2e'];
 /** The upgrade suites are themselves test files, in e2e/. */
 const UPGRADE = [...CLUSTER.filter((each) => each !== ':!*.test.ts'), ':!node/*.test.ts'];
-/** Only the last release rolls, and `killedClusters` opens every release's data in one run. */
-const OLDER_RELEASE_TESTS = '^e2e/upgrade/(?!(upgrade|secured|killedClusters)[.])';
+/** Releases below the floor do not roll, and `killedClusters` opens every release in one run. */
+function upgradeTestsOf(version: string): string {
+  if (version === LAST_RELEASE) return '^e2e/upgrade/';
+  return predatesOldestPeer(version)
+    ? '^e2e/upgrade/(?!(upgrade|secured|killedClusters)[.])'
+    : '^e2e/upgrade/(?!(olderRelease|secured|killedClusters)[.])';
+}
 const PRODUCT = ['.', ...NO_TESTS, ':!tla', ':!bench', ':!.ci', ':!.github', ':!scripts/ci'];
 const MODELS = ['tla', ':!tla/traces', ':!*.test.ts'];
 
@@ -158,7 +164,7 @@ export const VERIFY: readonly VerifiedSuite[] = [
     UPGRADE,
     VERSIONS.map((version) =>
       row(`upgrade/${version}`, 5, `TEST_RELEASE=${version} ${FULL}`, {
-        tests: version === LAST_RELEASE ? '^e2e/upgrade/' : OLDER_RELEASE_TESTS,
+        tests: upgradeTestsOf(version),
       }),
     ),
   ),

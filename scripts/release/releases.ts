@@ -9,4 +9,5 @@ export const RELEASES = {
   '0.7.0': '575786634109c982f062769dfeaf0e879ae63e29',
   '0.8.0': '793d626893643b62c2cbe26b07bc67ea7fb94335',
   '0.9.0': 'f17f6e4a03cc134c53d125fd1d8f564096cb7be0',
+  '0.10.0': 'ba68d927c416ce26ae2f8e7790493a72d369f468',
 } as const;

@@ -156,7 +156,7 @@ describe('encodeSnapshot() and decodeSnapshot()', () => {
 
   test('reject a version that is not known', () => {
     const bytes = encodeSnapshot(richState());
-    for (const version of [0, 2, 13]) {
+    for (const version of [0, 2, 14]) {
       expect(codeOf(withChecksum(bytes.with(4, version)))).toBe('UNSUPPORTED_VERSION');
     }
   });

@@ -5,7 +5,7 @@
  * | at      | size | field                                               |
  * |--------:|-----:|-----------------------------------------------------|
  * |       0 |    4 | magic, 0x534d5257 ("WRMS")                          |
- * |       4 |    2 | snapshot version: 3 to 12 at feature levels 1 to 10 |
+ * |       4 |    2 | snapshot version: 3 to 13 at feature levels 1 to 11 |
  * |       6 |      | sections in order: docs/metadata-format.md          |
  * | end - 4 |    4 | CRC-32C of everything before                        |
  *
@@ -31,6 +31,7 @@ import {
   LEVEL_8_VERSION,
   LEVEL_9_VERSION,
   LEVEL_10_VERSION,
+  LEVEL_11_VERSION,
   RELEASED_VERSION,
 } from './snapshotVersions.ts';
 
@@ -50,6 +51,7 @@ const VERSIONS = [
   LEVEL_8_VERSION,
   LEVEL_9_VERSION,
   LEVEL_10_VERSION,
+  LEVEL_11_VERSION,
 ];
 
 /**
@@ -58,7 +60,7 @@ const VERSIONS = [
  */
 export function snapshotSlices(state: MutableMetadata): Generator<Uint8Array> {
   // Until the level is raised, nodes of earlier releases also read it.
-  const version = VERSIONS[state.featureLevel - 1] ?? LEVEL_10_VERSION;
+  const version = VERSIONS[state.featureLevel - 1] ?? LEVEL_11_VERSION;
   return framed(sectionSlices(state, version), version);
 }
 
@@ -97,7 +99,7 @@ export function* decodeInSlices(bytes: Uint8Array): Sliced<MutableMetadata> {
     throw new WalrusError(
       'UNSUPPORTED_VERSION',
       `Cannot read a metadata snapshot of version ${version}: this build knows ` +
-        `${RELEASED_VERSION} to ${LEVEL_10_VERSION}; run the version that the other nodes run`,
+        `${RELEASED_VERSION} to ${LEVEL_11_VERSION}; run the version that the other nodes run`,
     );
   }
   const end = bytes.length - CRC_BYTES;
