@@ -88,6 +88,8 @@ interface Use {
   count: number;
 }
 
+const NO_STAGERS: ReadonlyMap<string, OpenTransaction> = new Map();
+
 export class TransactionTable {
   readonly #byId = new Map<string, TransactionalId>();
   readonly #producerIds = new Set<number>();
@@ -130,9 +132,14 @@ export class TransactionTable {
     return use && this.#byId.get(use.transactionalId);
   }
 
+  /** The open transactions that have staged offsets for a group, by transactional id. */
+  stagersOf(group: string): ReadonlyMap<string, OpenTransaction> {
+    return this.#byGroup.get(group) ?? NO_STAGERS;
+  }
+
   /** The offsets that open transactions have staged for a group. */
   stagedFor(group: string): StagedOffset[] {
-    const transactions = [...(this.#byGroup.get(group)?.values() ?? [])];
+    const transactions = [...this.stagersOf(group).values()];
     return transactions.flatMap(({ offsets }) => offsets.filter((each) => each.group === group));
   }
 

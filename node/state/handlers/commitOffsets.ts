@@ -23,6 +23,7 @@ import { isCoordinator } from '../queries.ts';
 import { accept, refuse } from '../result.ts';
 import type { GroupOffset } from '../types.ts';
 import { isGroupName } from './names.ts';
+import { discardSuperseded } from './supersededOffsets.ts';
 
 export function commitOffsets(
   state: MutableMetadata,
@@ -76,6 +77,7 @@ function commitAll<Commit extends AnyCommit>(
 
 function apply(state: MutableMetadata, commit: AnyCommit): void {
   const { group } = commit;
+  const changes: AnyOffsetChange[] = [];
   for (const committed of commit.offsets) {
     const { partition, offset: rawOffset, text = '', leaderEpoch = -1 } = committed;
     // Uses the topic's own string, so that the offsets of many groups share it.
@@ -84,8 +86,10 @@ function apply(state: MutableMetadata, commit: AnyCommit): void {
     else if (isUnchanged(state, offsetIn(state, group, committed), commit)) {
       const changedAt = state.lastApplied;
       state.putOffset({ group, topic, partition }, { rawOffset, leaderEpoch, changedAt, text });
-    }
+    } else continue; // a duplicate of an earlier commit
+    changes.push(committed);
   }
+  discardSuperseded(state, group, changes);
 }
 
 function textOf(committed: AnyOffsetChange): string {

@@ -7,6 +7,7 @@ import { groupRecordOf } from '../groupQueries.ts';
 import type { MutableMetadata } from '../mutableMetadata.ts';
 import { done, refuse } from '../result.ts';
 import { inUse, removeShares } from './shares.ts';
+import { discardStaged } from './supersededOffsets.ts';
 
 /** Deletes a group; of one with members, only the offsets. Does nothing if it is unknown. */
 export function deleteGroup(
@@ -23,6 +24,7 @@ export function deleteGroup(
   if (shares.some(({ changedAt }) => changedAt > unchangedSince)) return inUse(group);
   removeShares(state, shares);
   state.removeGroup(group);
+  discardStaged(state, group, () => true);
   const isEmpty = hadFeature(state, 'storedGroups') && !state.groupMembers.has(group);
   if (isEmpty && groupRecordOf(state, group).activeAt <= unchangedSince) {
     state.setCoordinator(group, null);

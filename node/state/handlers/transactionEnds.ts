@@ -5,10 +5,12 @@ import type { MutableMetadata } from '../mutableMetadata.ts';
 import { hasPartition } from '../transactions.ts';
 import type {
   Producer,
+  StagedOffset,
   Transaction,
   TransactionPartition,
   TransactionalId,
 } from '../transactions.ts';
+import { discardSuperseded } from './supersededOffsets.ts';
 
 /** Takes a producer id that was never used. */
 export function newProducer(state: MutableMetadata): Producer {
@@ -32,10 +34,7 @@ export function withDecision(
 ): TransactionalId {
   if (record.open === null) return record;
   const { offsets, ...transaction } = record.open;
-  for (const { group, topic, partition, offset, leaderEpoch, text } of isCommitted ? offsets : []) {
-    const value = { rawOffset: offset, leaderEpoch, text, changedAt: state.lastApplied };
-    state.putOffset({ group, topic, partition }, value);
-  }
+  if (isCommitted) publish(state, offsets);
   const owed = transaction.partitions.length === 0 ? [] : [{ ...transaction, isCommitted }];
   return {
     ...record,
@@ -43,6 +42,15 @@ export function withDecision(
     wasCommitted: isCommitted,
     decided: [...record.decided, ...owed],
   };
+}
+
+function publish(state: MutableMetadata, offsets: readonly StagedOffset[]): void {
+  for (const { group, topic, partition, offset, leaderEpoch, text } of offsets) {
+    const value = { rawOffset: offset, leaderEpoch, text, changedAt: state.lastApplied };
+    state.putOffset({ group, topic, partition }, value);
+  }
+  for (const [group, published] of Map.groupBy(offsets, (each) => each.group))
+    discardSuperseded(state, group, published);
 }
 
 /**
