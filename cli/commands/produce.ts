@@ -15,7 +15,8 @@ import { EXIT } from '../output/output.ts';
 import { partitionHint, unknownFlag } from '../parsing/parse.ts';
 import { ProgressLine } from '../output/progress.ts';
 import { RecordCutter } from '../input/recordCutter.ts';
-import { encodingOf } from '../input/inputEncoding.ts';
+import { conversionOf, encodingOf, mayBeUtf16 } from '../input/inputEncoding.ts';
+import { utf8Chunks } from '../input/utf8Chunks.ts';
 import { noteStalls } from '../output/stallNote.ts';
 import { UsageError } from '../parsing/usageError.ts';
 import { unlessAborted, untilAborted } from '../input/untilAborted.ts';
@@ -30,6 +31,7 @@ import type { RecordEncoder } from '../schemas/recordEncoding.ts';
 
 const WAITING =
   'walrus: interrupted, waiting for the nodes to store what was read; press Ctrl-C again to stop at once';
+const CRLF = Buffer.from('\r\n');
 const GIVEN_UP = 'Interrupted while no node acknowledged a record';
 
 export const produce: CommandBody = {
@@ -77,8 +79,8 @@ export const produce: CommandBody = {
     delimiter: {
       kind: 'text',
       value: 'TEXT',
-      description: 'Record delimiter. Escapes: \\n \\r \\t \\0 \\xNN.',
-      default: '\\n',
+      description: 'Splits the input here, and keeps its bytes. Escapes: \\n \\r \\t \\0 \\xNN.',
+      default: 'LF or CRLF',
     },
     'key-separator': {
       kind: 'text',
@@ -125,7 +127,8 @@ export const produce: CommandBody = {
     'On Ctrl-C or SIGTERM, stops reading, flushes complete records and exits with 130. If the flush makes no progress for 8 s, it reports the unacknowledged count and exits with 4.',
     'In `walrus repl`, FILE is required, because commands use standard input.',
     'Records must be slightly smaller than `maxFrameBytes` (default 1 MiB, at most 64 MiB). Raise the limit with `walrus topic alter --max-record-bytes`; from 8 MiB, also set `walrus node --max-frame-bytes` on every node. An oversized record fails immediately, with the count of acknowledged records.',
-    "Records are stored byte for byte, with a warning about unusual line endings and encodings. For Windows line endings, use `--delimiter '\\r\\n'`, and for bare CR `--delimiter '\\r'`. Convert UTF-16 first: `iconv -f UTF-16 -t UTF-8 FILE`. A byte-order mark stays in the first record, unless `--key-separator` is given.",
+    'By default, the input is lines of text, which end with LF or CRLF. Byte-order marks are not stored, and a file with that of UTF-16 is converted to UTF-8. Other UTF-16 is rejected. Any other encoding is stored as it is.',
+    "With `--delimiter`, `--keep-delimiter` or `--whole-files`, records are stored byte for byte: `--delimiter '\\n'` keeps a CR, and `--delimiter '\\r'` splits at bare CRs. Only with `--delimiter '\\r\\n'` and `--key-separator`, a byte-order mark is not part of the first key.",
     'Data after the last delimiter is also a record. `consume` appends a delimiter to every record; use `consume --no-final-delimiter` if the file did not end with one.',
     '`produce --keep-delimiter` and `consume --format raw` reproduce any file. Use a single partition to preserve the order.',
   ],
@@ -247,6 +250,11 @@ function isJsonInput(given: Given): boolean {
   return textOf(given, 'format') === 'json';
 }
 
+/** Whether the input is lines of text, as opposed to bytes that must not change. */
+function isText(given: Given): boolean {
+  return !isGiven(given, 'delimiter') && !isGiven(given, 'keep-delimiter');
+}
+
 function checkRecordFlags(given: Given): void {
   givenHeaders(given);
   givenJobTime(given);
@@ -306,6 +314,7 @@ async function sendRecords(sending: Sending): Promise<void> {
   const cutter = new RecordCutter({
     delimiter: delimiterBytes(textOf(context, 'delimiter') ?? '\\n'),
     keepsDelimiter: isGiven(context, 'keep-delimiter'),
+    isText: isText(context),
     maxRecordBytes: producer.maxValueBytes,
     expansionMax: isJsonInput(context) || sending.encoder !== null ? JSON_EXPANSION_MAX : 1,
     name: inputName(file),
@@ -327,11 +336,11 @@ async function* watchedChunks(
   { context, file }: Sending,
   cutter: RecordCutter,
 ): AsyncGenerator<Uint8Array> {
-  const isDefault = !isGiven(context, 'delimiter') && !isGiven(context, 'keep-delimiter');
+  const chunks = isText(context) ? utf8Chunks(chunksOf(file), inputName(file)) : chunksOf(file);
   let isSeen = false;
   try {
-    for await (const chunk of untilAborted(chunksOf(file), context.signal)) {
-      isSeen ||= isDefault && cutter.number === 0 && hasBareReturn(chunk);
+    for await (const chunk of untilAborted(chunks, context.signal)) {
+      isSeen ||= isText(context) && cutter.number === 0 && hasBareReturn(chunk);
       yield chunk;
     }
   } finally {
@@ -351,9 +360,11 @@ function lineSender(
     const message = `Line ${cutter.number} of ${inputName(file)}: ${cause.message}`;
     throw new WalrusError(cause.code, message, { details: cause.details, cause });
   };
+  const isLine = isText(context);
   return () => {
-    if (cutter.number === 1 && !isJsonInput(context)) lookAtFirst(context, cutter, file);
     try {
+      if (isLine) checkNotUtf16(cutter);
+      if (cutter.number === 1 && !isJsonInput(context)) lookAtFirst(context, cutter, file);
       return send(cutter.bytes, cutter.start, cutter.length)?.catch(withLine);
     } catch (cause) {
       return withLine(cause);
@@ -361,23 +372,33 @@ function lineSender(
   };
 }
 
-/** Prints remarks about an unusual file, and removes a byte-order mark if the records have keys. */
+/** Without a mark at the start of its file, as after PowerShell's `>>`, UTF-16 was not converted. */
+function checkNotUtf16({ bytes, start, length }: RecordCutter): void {
+  if (!mayBeUtf16(bytes, start)) return;
+  const encoding = encodingOf(bytes.subarray(start, start + length));
+  if (encoding.name === 'UTF-8') return;
+  const message = `it is in ${encoding.name}: convert it with ${conversionOf(encoding)}, or keep its bytes with --delimiter '\\n'`;
+  throw new WalrusError('INVALID_CONFIG', message);
+}
+
+/** Prints remarks about an unusual file. Keyed lines that end with CRLF lose their mark. */
 function lookAtFirst(context: CommandContext, cutter: RecordCutter, file: string): void {
-  const first = cutter.bytes.subarray(cutter.start, cutter.start + cutter.length);
-  const delimiter = textOf(context, 'delimiter');
-  const hasKeys = isGiven(context, 'key-separator');
+  const first = (): Buffer => cutter.bytes.subarray(cutter.start, cutter.start + cutter.length);
+  // With --keep-delimiter, the user wants the bytes unchanged.
+  if (isGiven(context, 'keep-delimiter')) return;
+  const text = textOf(context, 'delimiter');
+  const delimiter = text === undefined ? undefined : delimiterBytes(text);
+  if (isGiven(context, 'key-separator') && delimiter !== undefined && CRLF.equals(delimiter)) {
+    const { name, markBytes } = encodingOf(first());
+    if (name === 'UTF-8') cutter.skip(markBytes);
+  }
+  // With --encode, the bytes are not stored as they are.
+  if (isGiven(context, 'encode')) return;
   const input = {
     name: inputName(file),
-    delimiter: delimiter === undefined ? undefined : delimiterBytes(delimiter),
-    hasKeys,
+    delimiter,
     hasFormat: isGiven(context, 'format'),
     hasJsonOutput: context.output.isJson,
   };
-  // With --keep-delimiter, the user wants the bytes unchanged.
-  // With --encode, the bytes are not stored as they are.
-  const isQuiet = isGiven(context, 'keep-delimiter') || isGiven(context, 'encode');
-  const remarks = isQuiet ? [] : inputRemarks(first, input);
-  for (const remark of remarks) context.output.warn(remark);
-  const { name, markBytes } = encodingOf(first);
-  if (hasKeys && name === 'UTF-8') cutter.skip(markBytes);
+  for (const remark of inputRemarks(first(), input)) context.output.warn(remark);
 }

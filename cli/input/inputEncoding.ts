@@ -1,4 +1,4 @@
-/** Recognises input that is not UTF-8, to warn about it. Records are never decoded. */
+/** Recognises records in UTF-16, to reject them or warn about them. */
 import { markedEncoding } from '../../base/text/encoding.ts';
 
 export interface InputEncoding {
@@ -22,6 +22,17 @@ export function encodingOf(beginning: Uint8Array): InputEncoding {
   if (hasZeros(beginning, 1)) return { name: 'UTF-16LE', markBytes: 0 };
   if (hasZeros(beginning, 0)) return { name: 'UTF-16BE', markBytes: 0 };
   return { name: 'UTF-8', markBytes: 0 };
+}
+
+/** A test of two bytes, for every line of a file. If it fails, {@link encodingOf} says UTF-8. */
+export function mayBeUtf16(bytes: Uint8Array, start: number): boolean {
+  const first = bytes[start] ?? 0;
+  return first === 0 || first >= 0xfe || bytes[start + 1] === 0;
+}
+
+/** The command that converts a file in this encoding to UTF-8. */
+export function conversionOf({ name, markBytes }: InputEncoding): string {
+  return `iconv -f ${markBytes > 0 ? 'UTF-16' : name} -t UTF-8`;
 }
 
 /**

@@ -1,12 +1,10 @@
 import { describe, expect, test } from '@jest/globals';
 import { inputRemarks } from './inputRemarks.ts';
 
-/**
- * What is said of a file that begins so, with the usual delimiter and without keys unless given.
- */
-function remarks(first: Buffer, delimiter?: string, hasKeys = false): string {
+/** What is said of a file that begins so, with the usual delimiter unless one is given. */
+function remarks(first: Buffer, delimiter?: string): string {
   const given = delimiter === undefined ? undefined : Buffer.from(delimiter);
-  return inputRemarks(first, { name: 'a.csv', delimiter: given, hasKeys }).join('\n');
+  return inputRemarks(first, { name: 'a.csv', delimiter: given }).join('\n');
 }
 
 describe('inputRemarks()', () => {
@@ -19,12 +17,9 @@ describe('inputRemarks()', () => {
     expect(remarks(text, '\n\0')).toBe('');
   });
 
-  test('warns that Windows line endings and a BOM stay in the records', () => {
-    expect(remarks(Buffer.from('id;name\r'))).toContain("--delimiter '\\r\\n'");
+  test('warns that a BOM stays in the first record, but not about a CR', () => {
     expect(remarks(Buffer.from('id;name\r'), '\n')).toBe('');
-    expect(remarks(Buffer.from('10%\r20%\r'))).toBe('');
-    expect(remarks(Buffer.from('\uFEFFid'))).toContain('tail -c +4');
-    expect(remarks(Buffer.from('\uFEFFid'), undefined, true)).toBe('');
+    expect(remarks(Buffer.from('\uFEFFid'), '\n')).toContain('tail -c +4');
   });
 
   test('has no warning for plain text or binary data', () => {

@@ -4,7 +4,7 @@
  */
 import { isWalrusError } from '../../base/errors.ts';
 import { jsonRecord } from './jsonRecord.ts';
-import { encodingOf } from './inputEncoding.ts';
+import { conversionOf, encodingOf } from './inputEncoding.ts';
 
 const CARRIAGE_RETURN = 0x0d;
 const LINE_FEED = 0x0a;
@@ -17,8 +17,6 @@ export interface InputDescription {
   readonly name: string;
   /** The delimiter that was given; undefined for the default. */
   readonly delimiter: Uint8Array | undefined;
-  /** Whether a byte-order mark is removed, because the records have keys. */
-  readonly hasKeys: boolean;
   /** Whether the format was given. */
   readonly hasFormat?: boolean;
   /** Whether `--json` was given. */
@@ -27,26 +25,19 @@ export interface InputDescription {
 
 /** @returns sentences for the user, each with what to do. */
 export function inputRemarks(first: Uint8Array, input: InputDescription): string[] {
-  const { name, delimiter, hasKeys } = input;
-  const { name: encoding, markBytes } = encodingOf(first);
-  if (encoding !== 'UTF-8') {
+  const { name, delimiter } = input;
+  const encoding = encodingOf(first);
+  if (encoding.name !== 'UTF-8') {
     // A delimiter with zeros shows that the user knows about UTF-16.
     if (delimiter?.includes(0) === true) return [];
-    const from = markBytes > 0 ? 'UTF-16' : encoding;
     return [
-      `${name} is in ${encoding}, so its records would be cut in the middle of characters: convert it first, with iconv -f ${from} -t UTF-8`,
+      `${name} is in ${encoding.name}, so its records would be cut in the middle of characters: convert it first, with ${conversionOf(encoding)}`,
     ];
   }
   const remarks = formatRemarks(first, input);
-  if (markBytes > 0 && !hasKeys) {
+  if (encoding.markBytes > 0) {
     remarks.push(
-      `${name} begins with a byte-order mark, which stays in its first record: tail -c +${markBytes + 1} leaves it out`,
-    );
-  }
-  const end = first.indexOf(CARRIAGE_RETURN);
-  if (delimiter === undefined && end >= 0 && end === first.length - 1) {
-    remarks.push(
-      `${name} has Windows line ends, and its records keep the \\r: --delimiter '\\r\\n' leaves it out`,
+      `${name} begins with a byte-order mark, which --delimiter keeps in its first record: tail -c +${encoding.markBytes + 1} leaves it out`,
     );
   }
   return remarks;

@@ -50,6 +50,6 @@ test.each([
   ['{"key":"k","value":"v"}', { hasJsonOutput: true, hasFormat: true }, false],
   ['{"key":"k","total":1}', {}, false],
 ])('%s as a value with %j gets a hint: %s', (line, flags, isTold) => {
-  const input = { name: 'a', delimiter: undefined, hasKeys: false, ...flags };
+  const input = { name: 'a', delimiter: undefined, ...flags };
   expect(inputRemarks(Buffer.from(line), input).join().includes('--format json')).toBe(isTold);
 });

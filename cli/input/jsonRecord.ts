@@ -4,7 +4,7 @@ import { WalrusError, isWalrusError, messageOf } from '../../base/errors.ts';
 import { exactJsonOf, parseExactly } from '../../base/text/exactJson.ts';
 import { type RecordFields, isFields, newRecordFields } from '../../base/cluster/recordFields.ts';
 import type { OutgoingHeader, OutgoingRecord } from '../../client/index.ts';
-import { encodingOf } from './inputEncoding.ts';
+import { conversionOf, encodingOf } from './inputEncoding.ts';
 
 /** How much longer than its record a line can be: an empty header has 2 bytes, and takes 25. */
 export const JSON_EXPANSION_MAX = 13;
@@ -68,9 +68,9 @@ function parse(line: Uint8Array): unknown {
 }
 
 function problemOf(line: Uint8Array, error: unknown): string {
-  const { name, markBytes } = encodingOf(line);
-  if (name !== 'UTF-8')
-    return `it is in ${name}: convert it with iconv -f ${markBytes > 0 ? 'UTF-16' : name} -t UTF-8`;
+  const encoding = encodingOf(line);
+  if (encoding.name !== 'UTF-8')
+    return `it is in ${encoding.name}: convert it with ${conversionOf(encoding)}`;
   const start = decodeUtf8Lossy(line).trim();
   if (start === '[') return ARRAY_ADVICE;
   return start === '{' ? "convert indented JSON with jq -c '.'" : messageOf(error);

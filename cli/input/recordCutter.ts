@@ -7,12 +7,19 @@ import { WalrusError } from '../../base/errors.ts';
 import { unknownSizeAdvice } from '../../base/net/frameLimit.ts';
 
 const LINE_FEED = 0x0a;
+const CARRIAGE_RETURN = 0x0d;
+const UTF8_MARK = Buffer.from('\uFEFF');
 
 export interface RecordCutterOptions {
   /** At least one byte. */
   readonly delimiter: Uint8Array;
   /** Leaves the delimiter at the end of each record. */
   readonly keepsDelimiter: boolean;
+  /**
+   * Leaves out a CR at the end of a record, and byte-order marks at its start. Files that were
+   * joined have a mark in the middle.
+   */
+  readonly isText?: boolean;
   readonly maxRecordBytes: number;
   /** By what factor the input of a record may be longer than the record. Default 1. */
   readonly expansionMax?: number;
@@ -60,7 +67,8 @@ export class RecordCutter {
     const next = end + this.#delimiter.length;
     // There may be bytes of earlier chunks after the end.
     if (end < 0 || next > this.#end) {
-      this.#checkSize(this.#end - this.#at, this.number + 1);
+      const trimmedBytesMax = this.#options.isText === true ? UTF8_MARK.length + 1 : 0;
+      this.#checkSize(this.#end - this.#at - trimmedBytesMax, this.number + 1);
       return false;
     }
     this.#set(this.#options.keepsDelimiter ? next : end);
@@ -79,7 +87,7 @@ export class RecordCutter {
     if (this.#at >= this.#end) return false;
     this.#set(this.#end);
     this.#at = this.#end;
-    return true;
+    return this.start < this.#end; // an empty text file can have a mark
   }
 
   #set(end: number): void {
@@ -87,7 +95,20 @@ export class RecordCutter {
     this.start = this.#at;
     this.length = end - this.#at;
     this.number += 1;
+    if (this.#options.isText === true) this.#trim();
     this.#checkSize(this.length, this.number);
+  }
+
+  #trim(): void {
+    while (this.#beginsWithMark()) this.skip(UTF8_MARK.length);
+    const last = this.bytes[this.start + this.length - 1];
+    if (this.length > 0 && last === CARRIAGE_RETURN) this.length -= 1;
+  }
+
+  #beginsWithMark(): boolean {
+    const { bytes, start, length } = this;
+    if (length < UTF8_MARK.length || bytes[start] !== UTF8_MARK[0]) return false;
+    return UTF8_MARK.compare(bytes, start, start + UTF8_MARK.length) === 0;
   }
 
   #checkSize(sizeBytes: number, number: number): void {

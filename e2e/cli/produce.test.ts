@@ -43,7 +43,7 @@ async function shell(line: string): Promise<string> {
   return `${await dispatch(line.split(' '), options)} ${text}`;
 }
 
-function fileWith(text: string): string {
+function fileWith(text: string | Uint8Array): string {
   const file = path.join(fs.mkdtempSync(path.join(directory, 'input-')), 'input');
   fs.writeFileSync(file, text);
   return file;
@@ -105,6 +105,64 @@ test('bare CR line ends, and JSON records taken for values, get a warning', asyn
   expect(await warning('10%\r20%\ndone\n')).toBe('');
   expect(await warning('a\rb', ' --delimiter \\r')).toBe('');
   expect(await warning((await run('consume misc --json -n 1')).out)).toContain('--format json');
+});
+
+const utf16 = (text: string): Buffer => Buffer.from(text, 'utf16le');
+let topicCount = 0;
+
+/** Sends a file with keys to a new topic. Records are read as Latin-1, which shows every byte. */
+async function produceKeyed(content: string | Uint8Array, flags = '') {
+  const topic = `keyed-${(topicCount += 1)}`;
+  await client.admin.createTopic({ name: topic });
+  const { code, err } = await run(
+    `produce ${topic} ${fileWith(content)} --key-separator = --null-marker NULL${flags}`,
+  );
+  const textOf = (bytes: Uint8Array | null) => bytes && Buffer.from(bytes).toString('latin1');
+  const records = [];
+  for await (const { key, value } of await client.consumer({ topic, until: 'latest' }))
+    records.push([textOf(key), textOf(value)]);
+  return { code, err, records };
+}
+
+test.each([
+  ['LF', 'bob=1\nalice=NULL\n'],
+  ['CRLF', 'bob=1\r\nalice=NULL\r\n'],
+  ['one line from Windows', 'bob=1\nalice=NULL\r\n'],
+  ['a last line without its LF', 'bob=1\r\nalice=NULL\r'],
+  ['the marks of joined files', '\uFEFFbob=1\n\uFEFF\uFEFFalice=NULL\n\uFEFF'],
+  ['UTF-16LE', utf16('\uFEFFbob=1\r\n\uFEFFalice=NULL\r\n')],
+  ['UTF-16BE', utf16('\uFEFFbob=1\r\nalice=NULL').swap16()],
+])('a file with %s stores the same keys and tombstones', async (_, content) => {
+  const records = [
+    ['bob', '1'],
+    ['alice', null],
+  ];
+  expect(await produceKeyed(content)).toEqual({ code: 0, err: '', records });
+});
+
+test('other bytes of a line stay: an inner CR or mark, Latin-1 and NUL', async () => {
+  const content = Buffer.from('a=1\n\xffb=\xe9\r2\xef\xbb\xbf\r\r\nc\0=\0\n', 'latin1');
+  expect((await produceKeyed(content)).records).toEqual([
+    ['a', '1'],
+    ['\xffb', '\xe9\r2\xef\xbb\xbf\r'],
+    ['c\0', '\0'],
+  ]);
+});
+
+test.each([
+  ['\\n', [['\xef\xbb\xbfa', 'NULL\r']]],
+  ['\\r\\n', [['a', null]]],
+])('--delimiter %s keeps the bytes that it does not name', async (delimiter, records) => {
+  const flags = ` --delimiter ${delimiter}`;
+  expect(await produceKeyed('\uFEFFa=NULL\r\n', flags)).toMatchObject({ code: 0, records });
+});
+
+test.each(['', '\uFEFF'])('UTF-16 that follows UTF-8 is rejected at its line', async (mark) => {
+  const content = Buffer.concat([Buffer.from('bob=1\n'), utf16(`${mark}alice=NULL\r\n`)]);
+  const { code, err, records } = await produceKeyed(content);
+  expect({ code, records }).toEqual({ code: 2, records: [['bob', '1']] });
+  expect(err).toMatch(/Line 2 of .*: it is in UTF-16LE/);
+  expect((await produceKeyed(content, ' --delimiter \\n')).records).toHaveLength(3);
 });
 
 test('topic list counts the leaders of many partitions', async () => {
