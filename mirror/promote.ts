@@ -21,6 +21,10 @@ interface PromoteOptions extends PromotionRules {
   readonly topics: readonly string[] | null;
   /** How long obstacles get to go away, such as records that a worker is still copying. */
   readonly waitMs: number;
+  /**
+   * With it, the rest of a silence is awaited once, also beyond `waitMs`. It is called before that.
+   */
+  readonly onSilenceWait?: (forMs: number) => void;
 }
 
 /**
@@ -31,6 +35,7 @@ export async function promoteTopics(sides: Sides, options: PromoteOptions): Prom
   const { clock } = sides.world;
   const deadlineMs = clock.monotonicMs() + options.waitMs;
   const outcomes = new Map<string, Promotion>();
+  let { onSilenceWait } = options;
   for (let { topics } = options; ;) {
     const round = await attempt(
       sides,
@@ -39,11 +44,26 @@ export async function promoteTopics(sides: Sides, options: PromoteOptions): Prom
     );
     for (const { topic, obstacles, groups } of round)
       outcomes.set(topic, { topic, obstacles, groups });
-    topics = round.filter((each) => !each.isFinal).map((each) => each.topic);
-    if (topics.length === 0 || clock.monotonicMs() >= deadlineMs) break;
+    const pending = round.filter((each) => !each.isFinal);
+    topics = pending.map((each) => each.topic);
+    const isLate = clock.monotonicMs() >= deadlineMs;
+    const silenceMs = silenceWaitMs(pending, isLate);
+    if (silenceMs > 0 && onSilenceWait !== undefined) {
+      onSilenceWait(silenceMs);
+      onSilenceWait = undefined;
+      await sleep(clock, silenceMs);
+      continue;
+    }
+    if (topics.length === 0 || isLate) break;
     await sleep(clock, RETRY_MS);
   }
   return untilSealed(sides, [...outcomes.values()]);
+}
+
+/** Returns the longest silence that is still missing; 0 while other obstacles are being retried. */
+function silenceWaitMs(pending: readonly Outcome[], isLate: boolean): number {
+  const leftMs = pending.flatMap((each) => each.silenceLeftMs ?? []);
+  return isLate || leftMs.length === pending.length ? Math.max(0, ...leftMs) : 0;
 }
 
 async function attempt(

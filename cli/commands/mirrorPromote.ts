@@ -5,20 +5,25 @@
 import { counted } from '../../base/text/counted.ts';
 import { quoted } from '../../base/text/quoting.ts';
 import { promoteTopics } from '../../mirror/promote.ts';
+import { readLastRecordMs } from '../../mirror/promotion/lastRecord.ts';
+import { QUIET_MS } from '../../mirror/promotion/round.ts';
+import { SourceSilence } from '../../mirror/promotion/silence.ts';
 import type { Promotion } from '../../mirror/promotion/round.ts';
 import { mapAtOnce } from '../../base/scheduling/atOnce.ts';
 import { isGiven, textOf } from '../command.ts';
-import type { CommandBody } from '../command.ts';
+import type { CommandBody, Given } from '../command.ts';
 import { withBothSides } from '../mirror/bothSides.ts';
 import { DELETE_SOONER, copyRetentionOf, retentionLines } from '../mirror/copyRetention.ts';
 import { checkGroupSelection } from '../mirror/groupSelection.ts';
 import { SELECTION_FLAGS, SOURCE_FLAGS, SOURCE_HINTS } from '../mirror/sourceFlags.ts';
 import { SOURCE_REGISTRY_FLAG } from '../mirror/sourceRegistry.ts';
 import { EXIT } from '../output/output.ts';
+import { flagDurationMs } from '../parsing/numberFlags.ts';
 import { UsageError } from '../parsing/usageError.ts';
 import { durationMs } from '../parsing/values.ts';
 
 const WAIT = '10s';
+const QUIET_PERIOD = '2m';
 const TOPICS_AT_ONCE = 16;
 
 export const mirrorPromote: CommandBody = {
@@ -47,10 +52,17 @@ export const mirrorPromote: CommandBody = {
       description: 'How long to wait for a worker to catch up, and for groups to leave.',
       default: WAIT,
     },
+    'quiet-period': {
+      kind: 'text',
+      value: 'DURATION',
+      description: `How long the source must have had no writes; at least ${QUIET_MS / 1000}s. A producer that pauses for longer looks stopped.`,
+      default: QUIET_PERIOD,
+    },
   },
   hints: { ...SOURCE_HINTS, TOPIC_NOT_FOUND: '`walrus mirror status` lists the mirrored topics' },
   notes: [
-    "First stop the source's producers and consumers, and keep the workers running. A topic is promoted only if every record is here, and the source has had no write or commit for 5 seconds. Its final configs, schemas and group offsets are copied, and it then takes producers. This cannot be undone, and is safe to repeat: it then fails if the source has been used since.",
+    "First stop the source's producers and consumers, and keep the workers running. A topic is promoted only if every record is here, and the source has had no write for the quiet period and no commit for 5 seconds. Its final configs, schemas and group offsets are copied, and it then takes producers. This cannot be undone, and is safe to repeat: it then fails if the source has been used since.",
+    "The quiet period counts from the timestamp of the source's last record, and the command waits for the rest of it, also beyond --wait. If a producer sets timestamps in the past, make sure yourself that it has stopped.",
     'If the workers run with --groups, --exclude-groups or --from-registry, give the same here.',
     'Example: walrus mirror promote orders --from kafka:9092',
   ],
@@ -65,10 +77,19 @@ export const mirrorPromote: CommandBody = {
       acceptsLosses: () => isGiven(context, 'accept-losses'),
       allowsActiveGroups: isGiven(context, 'allow-active-groups'),
       waitMs: durationMs(textOf(context, 'wait') ?? WAIT),
+      onSilenceWait: (forMs: number) =>
+        context.output.note(
+          `Waiting ${Math.ceil(forMs / 1000)}s more for the source to stay without writes. If its producers have stopped, --quiet-period shortens this.`,
+        ),
     };
+    const silenceMs = quietPeriodMs(context);
     const outcomes = await withBothSides(context, async (sides) => {
       await checkGroupSelection(context, sides);
-      return await promoteTopics(sides, options);
+      const silence = new SourceSilence(sides.world.clock, {
+        silenceMs,
+        lastRecordMs: (topic, ends) => readLastRecordMs(sides.source, topic, ends),
+      });
+      return await promoteTopics(sides, { ...options, silence });
     });
     const topics = await mapAtOnce(outcomes, TOPICS_AT_ONCE, async (each) => {
       const isPromoted = each.obstacles.length === 0;
@@ -81,6 +102,12 @@ export const mirrorPromote: CommandBody = {
     return topics.every((each) => each.isPromoted) ? EXIT.ok : EXIT.failure;
   },
 };
+
+function quietPeriodMs(given: Given): number {
+  const periodMs = flagDurationMs('quiet-period', textOf(given, 'quiet-period') ?? QUIET_PERIOD);
+  if (periodMs >= QUIET_MS) return periodMs;
+  throw new UsageError(`--quiet-period must be at least ${QUIET_MS / 1000}s`);
+}
 
 function linesOf({ topic, obstacles, groups }: Promotion): string[] {
   if (obstacles.length > 0)

@@ -12,6 +12,7 @@ test.each([
   ['run', '--rate 0', '--rate takes bytes per second'],
   ['run', '--promote a|b', '--promote takes topic names'],
   ['promote', '--accept-losses', 'either the topics to promote, or --all'],
+  ['promote', 'a --quiet-period 4s', 'must be at least 5s'],
   ['promote', 'a --all', 'either the topics to promote, or --all'],
   ['promote', 'a --exclude-topics a', 'need --all'],
   ['recopy', 'a,b', 'a,b'],

@@ -37,6 +37,7 @@ function order(...more: object[]): string {
   return file('order.avsc', { type: 'record', name: 'Order', fields });
 }
 
+const PROMOTE = 'mirror promote --quiet-period 5s';
 const NOTE = { name: 'note', type: 'string', default: '' };
 
 test('a schema is checked, registered, shown and configured', async () => {
@@ -192,9 +193,9 @@ describe('a mirror', () => {
 
   test('is promoted only after a last pass', async () => {
     await run(`schema register sales-key ${file('key.json', { title: 'last' })}`);
-    const rejected = await runWest(`mirror promote sales ${broken()} --wait 0s`, 1);
+    const rejected = await runWest(`${PROMOTE} sales ${broken()} --wait 0s`, 1);
     expect(rejected.out).toContain('its schemas are not copied');
-    await runWest(`mirror promote sales ${from(east.schemaRegistryUrl)}`);
+    await runWest(`${PROMOTE} sales ${from(east.schemaRegistryUrl)}`);
     expect((await runWest('schema show sales-key')).out).toContain('last');
     const added = await runWest(`schema register sales-key ${file('key.json', {})} --json`);
     expect((JSON.parse(added.out) as { id: number }).id).toBeGreaterThan(1_000_000);
@@ -207,7 +208,7 @@ describe('a mirror', () => {
     await runChecked(off.bootstrapServers, `${check} --from-registry ${east.schemaRegistryUrl}`, 1);
     const stop = startWorker(`${broken()} --topics orders`, off);
     await waitForOutput(off.bootstrapServers, 'consume orders --json', '"offset":3').finally(stop);
-    const promote = `mirror promote orders ${broken()} --exclude-groups g --wait 0s`;
+    const promote = `${PROMOTE} orders ${broken()} --exclude-groups g --wait 0s`;
     await runChecked(off.bootstrapServers, promote);
   });
 
@@ -250,7 +251,7 @@ test('a standby of a Walrus cluster gets its schemas without being told', async 
   await waitForOutput(standby.bootstrapServers, 'schema list', 'shop.Refunded').finally(stop);
   expect((await runHere('schema delete events-shop.Paid --yes', 2)).err).toContain('is a mirror');
   await runThere(`schema register shop.Late ${file('s.json', { maxLength: 9 })}`);
-  await runHere(`mirror promote events ${flags}`);
+  await runHere(`${PROMOTE} events ${flags}`);
   expect((await runHere('schema list')).out).toMatch(
     /^SUBJECT.*\nevents-shop.Paid .*\nevents-value .*\nshop.Late .*\nshop.Refunded .*\n$/,
   );
@@ -269,9 +270,9 @@ test("records of an unknown registry are not decoded with this cluster's schemas
   await waitForOutput(used.bootstrapServers, 'consume theirs --json', '"offset":0').finally(stop);
   const decoded = await walrus(used.bootstrapServers, 'consume theirs --decode');
   expect(decoded.out + decoded.err).toMatch(/^\D+offset 0.*comes from another cluster/);
-  const { out } = await runHere(`mirror promote theirs ${flags} --wait 0s`, 1);
+  const { out } = await runHere(`${PROMOTE} theirs ${flags} --wait 0s`, 1);
   expect(out).toContain('its records name schema 1, which this cluster lacks');
-  await runHere(`mirror promote theirs ${flags} --from-registry none`);
+  await runHere(`${PROMOTE} theirs ${flags} --from-registry none`);
   const added = await runHere(`schema register theirs-value ${order()} --json`);
   expect((JSON.parse(added.out) as { id: number }).id).toBeGreaterThan(100_000_000);
 });

@@ -25,8 +25,8 @@ import { compareGroups, groupObstacles, moveGroups } from './finalOffsets.ts';
 import type { FinalReading } from './finalOffsets.ts';
 import type { SourceSilence } from './silence.ts';
 
-/** How long the source's ends must not move. A slow producer leaves the mirror caught up too. */
-const QUIET_MS = 5000;
+/** How long one attempt watches the source's ends and group offsets. */
+export const QUIET_MS = 5000;
 const RECREATED = 'the source has another topic of this name';
 const SOURCE_USED = `it was promoted earlier, and nothing has been copied since. If the source is in use again, ${START_OVER}`;
 
@@ -46,7 +46,11 @@ export interface Promotion {
 }
 
 /** Waiting does not change an outcome that is final. */
-export type Outcome = Promotion & { readonly isFinal: boolean };
+export interface Outcome extends Promotion {
+  readonly isFinal: boolean;
+  /** How much longer the source must stay silent, if that is the only obstacle. */
+  readonly silenceLeftMs?: number;
+}
 
 /** The source at the beginning of an attempt. */
 export interface Baseline {
@@ -95,14 +99,15 @@ export class PromotionRound {
     const refusals = this.#refusals(listed);
     if (refusals.length > 0) return rejected(topic, refusals, true);
     if (isPromoted(listed)) return this.#confirm(listed);
-    const recent = this.#options.silence?.observe(topic, this.#baseline.ends.get(topic)) ?? null;
+    this.#observe(topic);
     const found = this.#offered.get(topic) ?? succeeded(await source.findTopic(topic));
     const missing = await this.#missing(listed, found);
     if (missing.length > 0) return rejected(topic, missing, false);
     const reading = await this.#finalReading();
     const unsettled = groupObstacles(topic, [this.#baseline.groups, reading], this.#options);
     if (unsettled.length > 0) return rejected(topic, unsettled, false);
-    if (recent !== null) return rejected(topic, [recent], false);
+    const recent = await this.#rejectIfRecent(found);
+    if (recent !== null) return recent;
     const unknown = await this.#copySchemas(listed, found);
     if (unknown.length > 0) return rejected(topic, unknown, false);
     await this.#copyShape(listed, found);
@@ -116,6 +121,21 @@ export class PromotionRound {
       acceptsLosses: this.#options.acceptsLosses(topic),
     });
     return { topic, obstacles: [], groups, isFinal: true };
+  }
+
+  #observe(topic: string): void {
+    const { ends, atMs } = this.#baseline;
+    this.#options.silence?.observe(topic, ends.get(topic) ?? [], atMs);
+  }
+
+  /** The last check of an attempt confirms that the ends have not moved since the baseline. */
+  async #rejectIfRecent(found: SourceTopic): Promise<Outcome | null> {
+    const { silence } = this.#options;
+    if (silence === undefined) return null;
+    const silenceLeftMs = await silence.remainingMs(found);
+    if (silenceLeftMs === 0) return null;
+    const obstacle = `the source has not had ${silence.silenceMs / 1000} seconds without writes yet: stop its producers. If they have stopped, \`walrus mirror promote --quiet-period\` shortens the wait`;
+    return { ...rejected(found.name, [obstacle], false), silenceLeftMs };
   }
 
   /** Checks that the source of a promoted topic is as it was. It adds only missing schemas. */

@@ -1,30 +1,66 @@
-/** How long the sources of topics have had no writes, for promotions that nobody is watching. */
+/**
+ * How long the sources of topics have had no writes. A producer that pauses looks like one that has
+ * stopped, so a promotion waits for longer than such a pause.
+ */
 import type { Clock } from '../../base/system/clock.ts';
+import type { SourceTopic } from '../source.ts';
 import type { Ends } from '../worker/sides.ts';
 
 /** Kafka's producers retry a batch for this long, by default. */
 const SILENCE_MS_DEFAULT = 120_000;
 
-export class SourceSilence {
-  readonly #clock: Clock;
-  readonly #silenceMs: number;
-  /** By topic. */
-  readonly #seen = new Map<string, { readonly ends: string; readonly sinceMs: number }>();
+export interface SilenceOptions {
+  readonly silenceMs?: number | undefined;
+  /**
+   * Reads the wall time of a topic's last record; null if it is unknown. Without it, a silence
+   * begins when the topic is first observed.
+   */
+  readonly lastRecordMs?: (topic: SourceTopic, ends: Ends) => Promise<number | null>;
+}
 
-  constructor(clock: Clock, silenceMs = SILENCE_MS_DEFAULT) {
+interface Seen {
+  readonly ends: Ends;
+  /** On the monotonic clock. */
+  sinceMs: number;
+  /** False once that was tried, or a write was observed: a producer can choose its timestamps. */
+  mayBeBackdated: boolean;
+}
+
+export class SourceSilence {
+  readonly silenceMs: number;
+  readonly #clock: Clock;
+  readonly #lastRecordMs: SilenceOptions['lastRecordMs'];
+  /** By topic. */
+  readonly #seen = new Map<string, Seen>();
+
+  constructor(clock: Clock, { silenceMs = SILENCE_MS_DEFAULT, lastRecordMs }: SilenceOptions) {
     this.#clock = clock;
-    this.#silenceMs = silenceMs;
+    this.silenceMs = silenceMs;
+    this.#lastRecordMs = lastRecordMs;
   }
 
-  /** Notes a topic's ends. Returns an obstacle until they have stayed the same for long enough. */
-  observe(topic: string, ends: Ends | undefined): string | null {
-    const nowMs = this.#clock.monotonicMs();
-    const text = JSON.stringify(ends ?? []);
+  /** Notes where a topic ended at a monotonic time. */
+  observe(topic: string, ends: Ends, atMs: number): void {
     const before = this.#seen.get(topic);
-    const sinceMs = before?.ends === text ? before.sinceMs : nowMs;
-    this.#seen.set(topic, { ends: text, sinceMs });
-    if (nowMs - sinceMs >= this.#silenceMs) return null;
-    return `waiting for ${this.#silenceMs / 1000} seconds without writes at the source. If its producers have stopped, \`walrus mirror promote\` skips this`;
+    if (JSON.stringify(before?.ends) === JSON.stringify(ends)) return;
+    this.#seen.set(topic, { ends, sinceMs: atMs, mayBeBackdated: before === undefined });
+  }
+
+  /** Returns how much longer the ends that were last observed must stay the same. */
+  async remainingMs(topic: SourceTopic): Promise<number> {
+    const seen = this.#seen.get(topic.name);
+    if (seen === undefined) return this.silenceMs;
+    if (seen.mayBeBackdated) await this.#backdate(topic, seen);
+    return Math.max(0, seen.sinceMs + this.silenceMs - this.#clock.monotonicMs());
+  }
+
+  async #backdate(topic: SourceTopic, seen: Seen): Promise<void> {
+    const writtenMs = (await this.#lastRecordMs?.(topic, seen.ends)) ?? null;
+    seen.mayBeBackdated = false;
+    if (writtenMs === null) return;
+    const ageMs = this.#clock.wallMs() - writtenMs;
+    // A timestamp in the future delays nothing.
+    seen.sinceMs = Math.min(seen.sinceMs, this.#clock.monotonicMs() - ageMs);
   }
 
   keepOnly(topics: readonly string[]): void {

@@ -77,7 +77,7 @@ export class MirrorWorker {
   constructor(sides: Sides, options: WorkerOptions) {
     assert(options.workerIndex < options.workerCount, 'A worker is one of the workers');
     this.#clock = new ClockScope(sides.world.clock);
-    this.#silence = new SourceSilence(sides.world.clock, options.silenceMs);
+    this.#silence = new SourceSilence(sides.world.clock, { silenceMs: options.silenceMs });
     this.#sides = { ...sides, world: { ...sides.world, clock: this.#clock } };
     this.#options = options;
     this.#schemas = sides.schemas && new SchemaMirror(this.#sides, sides.schemas);

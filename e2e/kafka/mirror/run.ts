@@ -196,7 +196,7 @@ class Migration {
     const topics = [...HEALTHY, 'bulk'];
     await sides.cli(0, 'verify', ...topics, '--from', sides.broker.address);
     await sides.kafka('trim trimmed 19', 'seek codecs 50 billing');
-    await sides.cli(0, 'promote', ...topics, '--wait', '2m', ...this.#from);
+    await sides.cli(0, 'promote', ...topics, '--wait', '2m', '--quiet-period', '5s', ...this.#from);
     expectEqual("the worker's exit code", await this.#worker?.stop(), 0);
     expectEqual('the final offsets', await sides.walrus('offsets billing'), ['codecs-0 50 note']);
     await sides.same(`read ${topics.join()}`);
