@@ -7,7 +7,9 @@ const UTF16 = Buffer.from(`\uFEFF${TEXT}`, 'utf16le');
 
 async function convertByteByByte(bytes: Buffer): Promise<Buffer> {
   const chunks = Readable.from([...bytes].map((byte) => Uint8Array.of(byte)));
-  return Buffer.concat(await Array.fromAsync(utf8Chunks(chunks, 'a.txt')));
+  return Buffer.concat(
+    (await Readable.from(utf8Chunks(chunks, 'a.txt')).toArray()) as Uint8Array[],
+  );
 }
 
 test('utf8Chunks() converts UTF-16 whose mark and characters span chunks', async () => {
