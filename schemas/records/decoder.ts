@@ -7,7 +7,7 @@ import { decodeAvro } from './avroDecoder.ts';
 import { parseAvroType } from './avroTypes.ts';
 import { decodeProtobuf } from './protobufDecoder.ts';
 import { ProtobufTypes } from './protobufTypes.ts';
-import { compactJson } from './values.ts';
+import { compactJson, stringifyJson } from './values.ts';
 
 export interface RecordSchema {
   readonly type: SchemaType;
@@ -28,8 +28,8 @@ export function createDecoder({ type, text, references }: RecordSchema, branchMa
   if (type === 'JSON') return (payload) => compactJson(decodeUtf8(payload));
   if (type === 'AVRO') {
     const root = parseAvroType(text, references);
-    return (payload) => JSON.stringify(decodeAvro(root, payload, branchMark));
+    return (payload) => stringifyJson(decodeAvro(root, payload, branchMark));
   }
   const types = new ProtobufTypes(describeFile({ text, references, isLenient: true }));
-  return (payload) => JSON.stringify(decodeProtobuf(types, payload));
+  return (payload) => stringifyJson(decodeProtobuf(types, payload));
 }

@@ -45,7 +45,7 @@ export class Input {
     const value = this.view(4).getFloat32(0, true);
     for (let digits = 1; digits <= FLOAT_DIGITS_MAX; digits += 1) {
       const short = Number(value.toPrecision(digits));
-      if (Math.fround(short) === value) return short;
+      if (Object.is(Math.fround(short), value)) return short;
     }
     return value;
   }

@@ -170,7 +170,7 @@ test('Avro: generated values come back with the same bytes', async () => {
     boolean: fc.boolean(),
     int: fc.integer(),
     long: fc.integer(),
-    double: fc.double().filter((each) => !Object.is(each, -0) && !Number.isNaN(each)),
+    double: fc.double().filter((each) => !Number.isNaN(each)),
     string: fc.constantFrom('', 'AAAA', '7', 'NaN', 'é'),
     bytes: fc.uint8Array({ maxLength: 3 }).map((each) => Buffer.from(each)),
     E: fc.constant('AAAA'),
@@ -370,4 +370,14 @@ test.each([
   const first = encode('{"a":1,"b":2}');
   expect(() => encode('{"a":7,"b":"x"}')).toThrow('integer');
   expect([first, encode('{"a":1,"b":2}')].map((each) => [...each])).toEqual([bytes, bytes]);
+});
+
+test.each([
+  ['AVRO', record('R', { f: 'float', d: 'double', zero: 'double' })],
+  ['PROTOBUF', 'syntax = "proto3"; message R { float f = 1; double d = 2; double zero = 3; }'],
+] as const)('%s: a negative zero keeps its sign', (type, schema) => {
+  const codec = codecOf(type, schema);
+  const bytes = codec.encodeText('{"f":-0.0,"d":-0.0,"zero":0}');
+  expect(codec.decode(bytes)).toMatchObject({ f: -0, d: -0 });
+  expect(codec.encodeText(codec.decodeText(bytes))).toEqual(bytes);
 });

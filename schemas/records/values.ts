@@ -12,6 +12,7 @@ const MAY_LOSE_DIGITS = /\d(?:[\d.]{15}|[eE]-\d{3})/;
 /** The most that `toPrecision` gives. */
 const FLOAT_DIGITS_MAX = 100;
 const STRING_OR_SPACE = /("[^"\\]*(?:\\[^][^"\\]*)*")|\s+/g;
+const ZERO = /(?:^|[:,[])0(?:$|[,\]}])/;
 const NON_FINITE = ['NaN', 'Infinity', '-Infinity'];
 
 export type Fields = Readonly<Record<string, unknown>>;
@@ -66,6 +67,16 @@ export function parseJson(text: string): unknown {
     const source = typeof value === 'number' ? (context?.source ?? '') : '';
     return MAY_LOSE_DIGITS.test(source) ? new LongNumber(source) : value;
   });
+}
+
+/** As `JSON.stringify`, which writes -0 as 0. A replacer is slow, so it runs only after a zero. */
+export function stringifyJson(value: unknown): string {
+  const text = JSON.stringify(value);
+  if (!ZERO.test(text)) return text;
+  const source = JSON as unknown as { rawJSON(text: string): object };
+  return JSON.stringify(value, (_, each: unknown) =>
+    Object.is(each, -0) ? source.rawJSON('-0.0') : each,
+  );
 }
 
 /** Removes only white space, so that numbers keep their digits. @throws {SyntaxError} */
