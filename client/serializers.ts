@@ -1,6 +1,7 @@
 /** Typed keys and values. A null key and a tombstone bypass their serializer. */
 import type { Kind } from '../base/arguments.ts';
 import { decodeUtf8 } from '../base/binary/bytes.ts';
+import { parseLosslessly, stringifyLosslessly } from './losslessJson.ts';
 
 /** What a producer accepts without a serializer. Strings are stored as UTF-8. */
 export type Data = string | Uint8Array;
@@ -87,13 +88,14 @@ export async function awaited<Whole extends KeyAndValue>(record: Whole): Promise
 }
 
 /**
- * JSON in UTF-8.
+ * JSON in UTF-8. It throws instead of rounding an integer, or of writing a Set, a Map, a promise or
+ * NaN as something else.
  * @param validate - Checks each parsed value, like `schema.parse`. Without it, `T` is unchecked.
  */
 export function json<T = unknown>(validate: (parsed: unknown) => T = (any) => any as T): Serde<T> {
   return {
-    serialize: (value) => JSON.stringify(value),
-    deserialize: (bytes) => validate(JSON.parse(decodeUtf8(bytes))),
+    serialize: stringifyLosslessly,
+    deserialize: (bytes) => validate(parseLosslessly(decodeUtf8(bytes))),
   };
 }
 
