@@ -1,6 +1,7 @@
 /** The flags with which every command signs in. What reads the password is loaded when needed. */
 import process from 'node:process';
 import { WalrusError, messageOf } from '../../base/errors.ts';
+import { interactive } from '../../client/net/interactivePassword.ts';
 import type { Environment, FlagSpec, Given, AuthOptions } from '../command.ts';
 import { isGiven, textOf } from '../command.ts';
 import { UsageError } from './usageError.ts';
@@ -55,7 +56,9 @@ export function parseAuthOptions(
   return {
     user,
     ...consent,
-    password: () => (known ??= passwordOf(user, file, isAtPrompt, env).catch(failWithoutRetry)),
+    password: interactive(
+      () => (known ??= passwordOf(user, file, isAtPrompt, env).catch(failWithoutRetry)),
+    ),
   };
 }
 

@@ -107,6 +107,7 @@ export class Connection {
   #error: WalrusError | null = null;
   #tokenAuthenticator: TokenAuthenticator | null = null;
   readonly #connectTimer: Timer;
+  readonly #closed = Promise.withResolvers<undefined>();
   readonly #liveness: Liveness;
   readonly #transfers: Transfers;
   #nextCorrelationId = FIRST_CORRELATION_ID;
@@ -237,7 +238,7 @@ export class Connection {
             credentials.token,
             ask,
           )).run()
-        : authenticate(this.#world, credentials, ask);
+        : authenticate(this.#world, credentials, { ask, closed: this.#closed.promise });
     authenticated.then(
       () => this.#onReady(node),
       (error: unknown) =>
@@ -455,6 +456,7 @@ export class Connection {
     this.#liveness.stop();
     this.#transfers.stop();
     this.#tokenAuthenticator?.stop();
+    this.#closed.resolve(undefined);
     this.#decoder.stop();
     this.#stream.destroy();
     const waiting = this.#waiting.ids().flatMap((id) => this.#waiting.take(id) ?? []);

@@ -1,5 +1,7 @@
 /** Signing in on a new connection, so that the node knows who sends what follows. */
 import { WalrusError, isWalrusError, messageOf } from '../../base/errors.ts';
+import { firstOf } from '../../base/scheduling/firstOf.ts';
+import type { Clock } from '../../base/system/clock.ts';
 import { randomHex } from '../../base/system/random.ts';
 import type {
   AuthenticateRequest,
@@ -7,7 +9,8 @@ import type {
 } from '../../protocol/client/authenticate.ts';
 import { isSignedBy, provePassword, startScram } from '../../protocol/scram.ts';
 import type { ClientWorld } from '../world.ts';
-import type { TokenSource } from './tokenAuthenticator.ts';
+import { isInteractive } from './interactivePassword.ts';
+import { PROVIDER_MS_MAX, type TokenSource } from './tokenAuthenticator.ts';
 
 const MECHANISM = 'SCRAM-SHA-256';
 const NONCE_BYTES = 18;
@@ -20,24 +23,44 @@ interface UserPassword {
   readonly password: string | (() => string | Promise<string>);
 }
 
+/** The connection to authenticate. */
+interface Link {
+  readonly ask: (request: AuthenticateRequest) => Promise<AuthenticateResponse>;
+  /** Resolves when it has ended. */
+  readonly closed: Promise<unknown>;
+}
+
 /**
  * Proves to a node that this side knows the password, and lets the node prove the same.
- * @param ask - Sends a request.
  * @throws {WalrusError} AUTHENTICATION_FAILED, and what `ask` throws.
  */
 export async function authenticate(
-  { scram, random }: ClientWorld,
+  { scram, random, clock }: ClientWorld,
   { user, password }: UserPassword,
-  ask: (request: AuthenticateRequest) => Promise<AuthenticateResponse>,
+  { ask, closed }: Link,
 ): Promise<void> {
   if (scram === undefined) throw failed('this environment has no cryptography');
-  const given = await passwordOf(password);
+  const given = await passwordOf(withTimeout(password, clock, closed));
   const start = startScram(user, randomHex(random, NONCE_BYTES));
   const challenge = await ask({ mechanism: MECHANISM, message: start.message });
   const proof = provePassword(scram, MECHANISM, { start, password: given }, challenge.message);
   const last = await ask({ mechanism: MECHANISM, message: proof.message });
   if (last.isDone && isSignedBy(proof, last.message)) return;
   throw failed("the node's SCRAM signature is invalid: it may not belong to the cluster");
+}
+
+/** No request's timeout runs before its connection is ready, so this wait needs its own. */
+function withTimeout(
+  password: UserPassword['password'],
+  clock: Clock,
+  closed: Link['closed'],
+): UserPassword['password'] {
+  if (typeof password === 'string' || isInteractive(password)) return password;
+  return async () => {
+    const given = Promise.resolve(password());
+    if (await firstOf(clock, PROVIDER_MS_MAX, [given, closed])) return await given;
+    throw new Error(`its function took over ${PROVIDER_MS_MAX} ms`);
+  };
 }
 
 /**

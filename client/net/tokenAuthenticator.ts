@@ -9,8 +9,8 @@ import type {
 import { OAUTHBEARER, bearerMessage } from '../../protocol/oauthBearer.ts';
 import type { ClientWorld } from '../world.ts';
 
-/** How long a token function may take. */
-const PROVIDER_MS_MAX = 10_000;
+/** How long a token or password function may take. */
+export const PROVIDER_MS_MAX = 10_000;
 const RENEWAL_MS_MIN = 500;
 
 /** A bearer token, a function that returns the current one, or a file that holds it. */
