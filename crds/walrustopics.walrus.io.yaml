@@ -107,7 +107,8 @@ spec:
                   minimum: 1
                   maximum: 10000
                   type: integer
-                  description: "The partition count. It can only grow. Default: 1, or that of an existing topic."
+                  description: "The partition count. It can only grow, and for a compacted topic with records only with the annotation
+                    `walrus.io/force-partitions`. Default: 1, or that of an existing topic."
                 replicas:
                   type: integer
                   enum:

@@ -17,6 +17,11 @@ export const topicAlter: CommandBody = {
       min: 1,
       description: 'The new number of partitions, up to 10000. It cannot be reduced.',
     },
+    force: {
+      kind: 'switch',
+      description:
+        'Adds partitions even if deleted keys would come back, or cancelled jobs would run.',
+    },
     'replication-factor': {
       kind: 'text',
       value: 'R',
@@ -32,7 +37,7 @@ export const topicAlter: CommandBody = {
   },
   notes: [
     CONFIG_VALUES,
-    "Takes effect immediately, and running clients discover new partitions automatically. Adding partitions remaps most keys, so consumers may see a key's new records before its older ones.",
+    "Takes effect immediately, and running clients discover new partitions automatically. Adding partitions remaps most keys, so consumers may see a key's new records before its older ones, and a tombstone misses them. So a compacted topic with records, or one with scheduled jobs, gets more partitions only with `--force`.",
   ],
   async run(context) {
     const topic = topicOf(context, 'alter');
@@ -57,7 +62,7 @@ export const topicAlter: CommandBody = {
     );
     const { admin } = await context.client();
     if (topic === null) await admin.alterDefaultConfigs(configs);
-    else await admin.alterTopic(topic, { configs, ...layout });
+    else await admin.alterTopic(topic, { configs, ...layout, force: isGiven(context, 'force') });
     const what = topic === null ? 'the defaults of all topics' : `topic ${topic}`;
     context.output.result({ topic, settings: configs, ...layout }, `changed ${what}`);
     if (layout.replicationFactor !== undefined) {
@@ -74,6 +79,8 @@ export const topicAlter: CommandBody = {
 function layoutOf(context: CommandContext): Pick<TopicChanges, 'partitions' | 'replicationFactor'> {
   const partitions = integerOf(context, 'partitions');
   const factor = textOf(context, 'replication-factor');
+  if (isGiven(context, 'force') && partitions === undefined)
+    throw new UsageError('--force needs --partitions');
   if (factor !== undefined && !/^([1-5]|default)$/.test(factor)) {
     throw new UsageError('--replication-factor must be 1 to 5, or default');
   }

@@ -92,7 +92,8 @@ export class Admin {
 
   /**
    * Changes a topic's configs or adds partitions. Running clients discover new partitions
-   * automatically, and many keys then map to a different partition.
+   * automatically, and many keys then map to a different partition. So a compacted topic with
+   * records, or one with scheduled jobs, gets more partitions only with `force`.
    * @throws {WalrusError} TOPIC_NOT_FOUND, INVALID_CONFIG, LIMIT_REACHED
    */
   alterTopic(name: string, changes: TopicChanges): Promise<void> {

@@ -39,6 +39,8 @@ export interface TopicChanges {
   readonly configs?: TopicConfigUpdates;
   /** The new partition count, which cannot decrease. */
   readonly partitions?: number;
+  /** Adds partitions even if deleted keys would come back, or cancelled jobs would run. */
+  readonly force?: boolean;
   /** 1 to 5; null follows the cluster's default. Existing records follow in the background. */
   readonly replicationFactor?: number | null;
 }
@@ -69,6 +71,7 @@ const TOPIC_CHANGES: OptionsOf<TopicChanges> = {
   kinds: {
     configs: OBJECT,
     partitions: wholeNumber(1, TOPIC_PARTITIONS_MAX),
+    force: BOOLEAN,
     replicationFactor: FACTOR,
   },
 };
@@ -91,11 +94,14 @@ export function topicChangesToSend(name: string, topicChanges: TopicChanges): Al
   checkTopicName(name);
   const wanted = checkOptions(TOPIC_CHANGES, topicChanges);
   const changes = changesToSend('the configs of alterTopic()', wanted.configs);
-  const { partitions, replicationFactor: factor } = wanted;
+  const { partitions, force = false, replicationFactor: factor } = wanted;
+  if (force && partitions === undefined)
+    throw new WalrusError('INVALID_CONFIG', 'The force option of alterTopic() needs partitions');
   return {
     name,
     partitions,
     changes,
+    protectsKeys: !force,
     ...(factor !== undefined && { replicationFactor: factor ?? 0 }),
   };
 }

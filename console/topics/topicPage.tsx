@@ -145,6 +145,7 @@ function Edit({ name, partitions, replicationFactor }: Topic): ReactNode {
       Number(values(field)) === now ? undefined : Number(values(field));
     await send('PATCH', topicPath(name), {
       partitions: changed('partitions', partitions.length),
+      force: values('force') === 'yes',
       replicationFactor: changed('replicationFactor', replicationFactor),
     });
     return `Changed topic ${name}`;
@@ -160,6 +161,15 @@ function Edit({ name, partitions, replicationFactor }: Topic): ReactNode {
           min={partitions.length}
           defaultValue={partitions.length}
           hint="Partitions cannot be removed. Adding some changes where keys go."
+        />
+        <Field
+          label="Force"
+          name="force"
+          options={[
+            ['no', 'No'],
+            ['yes', 'Yes'],
+          ]}
+          hint="Adds partitions even if deleted keys would come back, or cancelled jobs would run."
         />
         <Field
           label="Replication factor"

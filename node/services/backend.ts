@@ -42,6 +42,7 @@ import { ClusterTraffic } from './admin/clusterTraffic.ts';
 import { DescribeService } from './admin/describeService.ts';
 import { LossAdmin } from './admin/lossAdmin.ts';
 import { MirrorAdmin } from './admin/mirrorAdmin.ts';
+import { MovedKeys } from './admin/movedKeys.ts';
 import { NodesAdmin } from './admin/nodesAdmin.ts';
 import { RecordDeletion } from './admin/recordDeletion.ts';
 import { ReplicaVerification } from './admin/replicaVerification.ts';
@@ -78,6 +79,7 @@ export class Backend {
   readonly describe: DescribeService;
   readonly watch: TopicWatch;
   readonly topics: TopicAdmin;
+  readonly movedKeys: MovedKeys;
   readonly mirrors: MirrorAdmin;
   readonly deletion: RecordDeletion;
   readonly access: AccessAdmin;
@@ -120,6 +122,7 @@ export class Backend {
     this.appender = new Appender(context, router, this.#queues);
     this.topics = new TopicAdmin(context, router);
     this.offsets = new OffsetLookup(reading);
+    this.movedKeys = new MovedKeys(reading, this.offsets);
     this.cursors = new SharedCursors({ ...reading, committer });
     this.describe = new DescribeService(context, router);
     this.fetcher = new Fetcher(reading);

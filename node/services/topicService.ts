@@ -168,14 +168,18 @@ export class TopicService extends Service {
   ): TopicEditor<Partial<AlterTopicRequest>> {
     const access = onTopicOrCluster(operation, name);
     const audited = this.guard.authorizeChange(principal, 'AlterTopic', access);
-    const { router, topics } = this.backend;
+    const { router, topics, movedKeys } = this.backend;
     return {
       async current() {
         await router.barrier();
         return name === undefined ? null : await router.findTopic(name);
       },
       alter: (change, options) =>
-        audited(() => topics.alter({ changes: {}, ...change, name }, options)),
+        audited(async () => {
+          const request = { changes: {}, ...change, name };
+          if (request.protectsKeys === true) await movedKeys.check(request);
+          await topics.alter(request, options);
+        }),
     };
   }
 

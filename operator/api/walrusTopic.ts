@@ -17,3 +17,11 @@ export type WalrusTopic = DeclaredAs<typeof TOPIC_KIND, WalrusTopicSpec, WalrusT
 export function topicNameOf({ metadata, spec }: WalrusTopic): string {
   return spec.topicName ?? metadata.name;
 }
+
+/** Its value is a partition count, so that it does not also force every later change. */
+export const FORCE_PARTITIONS_ANNOTATION = 'walrus.io/force-partitions';
+
+/** Whether the topic gets the partitions of its spec even if deleted keys would come back. */
+export function forcesPartitions({ metadata, spec }: WalrusTopic): boolean {
+  return metadata.annotations?.[FORCE_PARTITIONS_ANNOTATION] === String(spec.partitions);
+}

@@ -22,6 +22,7 @@ import {
   changeOf,
   judge,
   newTopicOf,
+  refused,
   topicStatusOf,
   wordsOf,
 } from '../plan/topics.ts';
@@ -126,7 +127,7 @@ export class TopicKeeper {
       if (found === null) claims?.noteRejected(topic);
       // A new cluster has all features within seconds.
       const isSettled = error.code !== 'FEATURE_UNAVAILABLE';
-      return { judgement: ['False', 'Refused', error.message], isSettled, found };
+      return { judgement: refused(topic, error), isSettled, found };
     }
     return await confirm(pass.admin, topic);
   }

@@ -2,10 +2,11 @@
  * What is to be done for a WalrusTopic, and what its status says. Pure. The operator changes what
  * the spec names, and leaves the rest of a topic as it is.
  */
+import type { WalrusError } from '../../base/errors.ts';
 import type { TopicJudgement } from '../api/topicReasons.ts';
 import { DECLARED_CONFIG_NAMES, fieldOf, textOf, valuesOf } from '../api/topicConfigs.ts';
 import type { DeclaredConfigName, ConfigTexts, ConfigValues } from '../api/topicConfigs.ts';
-import { topicNameOf } from '../api/walrusTopic.ts';
+import { FORCE_PARTITIONS_ANNOTATION, forcesPartitions, topicNameOf } from '../api/walrusTopic.ts';
 import type { WalrusTopic, WalrusTopicStatus } from '../api/walrusTopic.ts';
 import { readyCondition } from './readyCondition.ts';
 
@@ -33,6 +34,7 @@ export interface NewTopic {
 
 export interface TopicChange {
   readonly partitions?: number;
+  readonly force?: boolean;
   readonly replicationFactor?: number;
   /** null: back to the default. */
   readonly configs: ConfigValues<null>;
@@ -65,7 +67,8 @@ function inheritedOptOutOf({ spec, status }: WalrusTopic): ConfigValues {
 }
 
 /** @returns null if there is nothing to change, or nothing that can be changed. */
-export function changeOf({ spec, status }: WalrusTopic, found: FoundTopic): TopicChange | null {
+export function changeOf(topic: WalrusTopic, found: FoundTopic): TopicChange | null {
+  const { spec, status } = topic;
   const wanted = valuesOf(spec.settings);
   const applied = status?.appliedSettings ?? [];
   const changes = DECLARED_CONFIG_NAMES.map((name) => {
@@ -78,7 +81,10 @@ export function changeOf({ spec, status }: WalrusTopic, found: FoundTopic): Topi
   const settings = changes.filter(([, value]) => value !== undefined);
   const { partitions = found.partitions, replicas = found.replicas } = spec;
   const layout = {
-    ...(partitions > found.partitions && { partitions }),
+    ...(partitions > found.partitions && {
+      partitions,
+      ...(forcesPartitions(topic) && { force: true }),
+    }),
     ...(replicas !== found.replicas && { replicationFactor: replicas }),
   };
   if (settings.length + Object.keys(layout).length === 0) return null;
@@ -163,6 +169,13 @@ export function allowedChange(
   if (change === null || !isMirrored) return change;
   const { replicationFactor } = change;
   return replicationFactor === undefined ? null : { replicationFactor, configs: {} };
+}
+
+/** The cluster has rejected a change. */
+export function refused({ spec }: WalrusTopic, { message, details }: WalrusError): TopicJudgement {
+  const annotation = `${FORCE_PARTITIONS_ANNOTATION}: "${spec.partitions}"`;
+  const remedy = details['isForceable'] === true ? ` with the annotation ${annotation}` : '';
+  return ['False', 'Refused', message + remedy];
 }
 
 export function declaredTwice(holder: WalrusTopic): TopicJudgement {

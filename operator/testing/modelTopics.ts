@@ -3,7 +3,7 @@ import { assertDefined } from '../../base/assert.ts';
 import { WalrusError } from '../../base/errors.ts';
 import type { TopicMirror } from '../../base/cluster/mirrors.ts';
 import { NUMERIC_CONFIG_NAMES } from '../../base/configs/storedConfigs.ts';
-import type { StorageQuota, TopicConfigUpdates } from '../../client/index.ts';
+import type { StorageQuota, TopicChanges, TopicConfigUpdates } from '../../client/index.ts';
 import type { TopicInfo } from '../../protocol/client/metadata.ts';
 import type { MirroredTopic } from '../../protocol/client/mirrors.ts';
 import type { TopicClient } from '../observe/topicClient.ts';
@@ -25,6 +25,8 @@ export class ModelTopics {
   lostAnswer: WalrusError | null = null;
   /** Whether listings time out. */
   isSilent = false;
+  /** Whether topics get more partitions only by force, as compacted ones with records do. */
+  needsForce = false;
   /** The nodes' clock, which only tests move. */
   nowMs = 0;
   /** By topic id. */
@@ -53,11 +55,12 @@ export class ModelTopics {
     return this.#lastId;
   }
 
-  alter(
-    nodes: ModelNodes,
-    name: string,
-    { partitions, configs }: { partitions?: number; configs?: TopicConfigUpdates },
-  ): void {
+  alter(nodes: ModelNodes, name: string, { partitions, configs, force }: TopicChanges): void {
+    if (this.needsForce && partitions !== undefined && force !== true) {
+      throw new WalrusError('INVALID_CONFIG', 'Force the change', {
+        details: { isForceable: true },
+      });
+    }
     const { info, configs: before } = topicOf(this.of(nodes), name);
     const grown = partitions === undefined ? info.partitions : partitionsOf(partitions);
     const next = { info: { ...info, partitions: grown }, configs: { ...before, ...configs } };

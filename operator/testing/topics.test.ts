@@ -80,6 +80,27 @@ test('a topic is created once its cluster exists, and follows its object', async
   expect(world.breaches).toEqual([]);
 });
 
+test('an annotation forces only the partition count that it names', async () => {
+  const world = await worldWithCluster();
+  const declare = async (partitions: number, forced: string): Promise<string> => {
+    const annotations = { 'walrus.io/force-partitions': forced };
+    const metadata = { namespace: NAMESPACE, name: 'users', annotations };
+    world.server.put({
+      kind: TOPIC_KIND,
+      metadata,
+      spec: { cluster: CLUSTER, deletionPolicy: 'Retain', partitions },
+    });
+    await world.run(MINUTE_MS);
+    return world.ready('users');
+  };
+  world.topics.needsForce = true;
+  expect(await declare(1, '')).toBe('1 True AsDeclared');
+  expect(await declare(4, '')).toBe('1 False Refused');
+  expect(world.events('users').join()).toContain('annotation walrus.io/force-partitions: "4"');
+  expect(await declare(4, '4')).toBe('4 True AsDeclared');
+  expect(await declare(8, '4')).toBe('4 False Refused');
+});
+
 test('an existing topic is adopted; an impossible change is reported, and the topic stays', async () => {
   const world = await worldWithCluster();
   const nodes = world.kubernetes.nodesOf(NAMESPACE, CLUSTER);

@@ -2,7 +2,16 @@
  * AlterTopic: other configs for a topic, or for all topics that have none of their own, more
  * partitions, and another replication factor. What is not named stays; a repeat changes nothing.
  */
-import { omissible, optional, since, struct, u32, u8 } from '../../base/binary/fields.ts';
+import {
+  added,
+  bool,
+  omissible,
+  optional,
+  since,
+  struct,
+  u32,
+  u8,
+} from '../../base/binary/fields.ts';
 import type { ValueOf } from '../../base/binary/fields.ts';
 import { CONFIG_CHANGES } from '../../base/configs/configFields.ts';
 import { NO_FIELDS, TOPIC_NAME, apiOf } from './codec.ts';
@@ -16,14 +25,19 @@ const REQUEST = struct({
   partitions: omissible(u32),
   /** 1 to 5; 0 follows the cluster's default. */
   replicationFactor: { ...omissible(u8), ...since(2, optional(u8), undefined) },
+  /** Rejects more partitions if tombstones would miss the records of their keys. */
+  protectsKeys: added(3, bool),
 });
 export type AlterTopicRequest = ValueOf<typeof REQUEST>;
 
-/** Version 1 adds Kafka's names of configs, and version 2 the replication factor. */
-export const alterTopic = apiOf({
-  apiKey: 20,
-  name: 'AlterTopic',
-  versions: { min: 0, max: 2 },
-  request: REQUEST,
-  response: NO_FIELDS,
-});
+/** Version 1 adds Kafka's names of configs, 2 the replication factor, and 3 `protectsKeys`. */
+export const alterTopic = {
+  ...apiOf({
+    apiKey: 20,
+    name: 'AlterTopic',
+    versions: { min: 0, max: 3 },
+    request: REQUEST,
+    response: NO_FIELDS,
+  }),
+  downgrades: true,
+};

@@ -530,6 +530,7 @@ const SAMPLES: Record<ApiName, readonly [fc.Arbitrary<object>, fc.Arbitrary<obje
       name: maybe(name),
       changes: namedValues(fc.option(count)),
       partitions: maybe(u32),
+      protectsKeys: maybe(fc.boolean()),
     }),
     empty,
   ],

@@ -36,7 +36,7 @@ export interface Scan {
 export async function scanRecords(
   services: TimeSearchServices,
   start: FetchPartition,
-  isMatch: (record: TimedOffset) => boolean,
+  isMatch: (record: RecordIterator) => boolean,
 ): Promise<Scan> {
   const scan: Scan = { match: null, newest: null, stoppedAt: null };
   let from = start.offset;
@@ -50,8 +50,9 @@ export async function scanRecords(
     );
     if (bytes.length === 0) return { ...scan, endedAt: from };
     for (const record of recordsOf(bytes, from)) {
-      if (isMatch(record)) return { ...scan, match: record };
-      if (record.timestampMs > (scan.newest?.timestampMs ?? -1)) scan.newest = record;
+      const timed = { offset: record.offset, timestampMs: record.timestampMs };
+      if (isMatch(record)) return { ...scan, match: timed };
+      if (timed.timestampMs > (scan.newest?.timestampMs ?? -1)) scan.newest = timed;
     }
     from = nextOffset;
     await new Promise<void>((resolve) => services.context.clock.defer(resolve));
@@ -59,12 +60,11 @@ export async function scanRecords(
   return { ...scan, stoppedAt: from };
 }
 
-function* recordsOf(batches: Uint8Array, from: Offset): Generator<TimedOffset> {
+function* recordsOf(batches: Uint8Array, from: Offset): Generator<RecordIterator> {
   for (const batch of splitBatches(batches)) {
     const records = new RecordIterator(batch, 0);
     while (records.next()) {
-      if (records.offset >= from)
-        yield { offset: records.offset, timestampMs: records.timestampMs };
+      if (records.offset >= from) yield records;
     }
   }
 }

@@ -9,7 +9,7 @@ import { isBackedUp } from '../../../base/configs/tieringConfigs.ts';
 import { changedConfigs } from '../../../base/configs/storedConfigs.ts';
 import type { ConfigChanges, StoredConfigs } from '../../../base/configs/storedConfigs.ts';
 import { APIS } from '../../../protocol/client/apis.ts';
-import { EMPTY } from '../../../protocol/client/codec.ts';
+import { EMPTY, inVersion } from '../../../protocol/client/codec.ts';
 import type { AlterTopicRequest } from '../../../protocol/client/alterTopic.ts';
 import type {
   CreateTopicRequest,
@@ -175,7 +175,8 @@ export class TopicAdmin {
   }
 
   async #addPartitions(name: string, partitions: number): Promise<void> {
-    const call = { api: APIS.AlterTopic, request: { name, partitions, changes: {} } };
+    // A leader of the previous release speaks no later version, and needs none.
+    const call = { api: inVersion(APIS.AlterTopic, 2), request: { name, partitions, changes: {} } };
     await callLeader(this.#context, call, {
       timeoutMs: LEADER_TIMEOUT_MS,
       isRetried: ({ retriable }) => retriable,

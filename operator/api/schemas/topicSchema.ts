@@ -79,7 +79,7 @@ export const topicSpec = object(
     ),
     partitions: Type.Optional(
       described(
-        'The partition count. It can only grow. Default: 1, or that of an existing topic.',
+        'The partition count. It can only grow, and for a compacted topic with records only with the annotation `walrus.io/force-partitions`. Default: 1, or that of an existing topic.',
         Type.Integer({ minimum: 1, maximum: TOPIC_PARTITIONS_MAX }),
       ),
     ),

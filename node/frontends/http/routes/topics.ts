@@ -12,7 +12,14 @@ import {
   CONFIG_CHANGES,
   type ConfigChanges as ConfigTexts,
 } from '../../../../protocol/http/common.ts';
-import { count, integer, object, optional } from '../../../../protocol/http/schema.ts';
+import {
+  boolean,
+  count,
+  invalid,
+  integer,
+  object,
+  optional,
+} from '../../../../protocol/http/schema.ts';
 import { CONFIGS, SEGMENTS, TOPIC, TOPICS } from '../../../../protocol/http/topics.ts';
 import type { Configs, Segments, Topic, Topics } from '../../../../protocol/http/topics.ts';
 import { orNull } from '../../../../base/orNull.ts';
@@ -68,9 +75,24 @@ export const TOPIC_ROUTES = {
     path: '/topics/{topic}',
     summary: 'Changes configs, the partition count or the replication factor.',
     params: NAMED,
-    body: object(CHANGES),
-    handle: ({ services, principal }, { topic }, { configs, ...layout }) =>
-      services.topics.alter(principal, { name: topic, ...layout, changes: changesOf(configs) }),
+    body: object({
+      ...CHANGES,
+      force: optional(
+        boolean,
+        'Adds partitions even if deleted keys would come back, or cancelled jobs would run.',
+      ),
+    }),
+    async handle({ services, principal }, { topic }, { configs, force = false, ...layout }) {
+      if (force && layout.partitions === undefined)
+        throw invalid('body.force needs more partitions');
+      const changes = changesOf(configs);
+      await services.topics.alter(principal, {
+        name: topic,
+        ...layout,
+        changes,
+        protectsKeys: !force,
+      });
+    },
   }),
   deleteTopic: route({
     method: 'DELETE',
