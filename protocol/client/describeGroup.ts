@@ -26,7 +26,7 @@ const OFFSET_LAG = struct({
   lag: omissible(u64),
   /** How long the oldest of them has been in the log; 0 if there are none. */
   behindMs: omissible(u64),
-  /** How long ago the committed offset changed. */
+  /** How long ago the committed offset changed; an estimate if the node has started since. */
   unmovedMs: omissible(u64),
   /** Present if no consumer of the group has read the topic for a day. */
   isAbandoned: omissible(bool),

@@ -1,6 +1,7 @@
 /** How far groups are behind, on simulated clusters. */
 import { expect, test } from '@jest/globals';
 import { isWalrusError } from '../../../base/errors.ts';
+import { ownStallMs } from '../../../base/cluster/groupStalls.ts';
 import { offset } from '../../../base/units.ts';
 import { APIS } from '../../../protocol/client/apis.ts';
 import type { OffsetLag } from '../../../protocol/client/describeGroup.ts';
@@ -11,6 +12,7 @@ import { SimCluster } from '../../sim/simCluster.ts';
 import type { Machine } from '../../sim/simCluster.ts';
 import { metadataLeader } from '../../sim/stage.ts';
 import { REPORT_INTERVAL_MS } from './lagReport.ts';
+import { FIRST_COMMIT_MS_MAX } from './unmovedEstimate.ts';
 
 /** Real time, for a busy machine: what is tested passes in virtual time. */
 
@@ -223,4 +225,28 @@ test('a group counts as stalled only once it has lag', async () => {
   expect(await after(1)).toEqual([1, 1, 1]);
   await world.commit('g', 't', 5);
   expect(await after(1)).toEqual([0, 0, 0]);
+});
+
+test('a restart silences no stuck group, and blames none that is working through a backlog', async () => {
+  const stuckMs = 20 * 60_000;
+  const world = await World.start({ nodeCount: 1 });
+  const machine = world.cluster.machines[0]!;
+  const isStuck = async (group: string): Promise<boolean> =>
+    ownStallMs((await world.describe(group))[0]!) > 15 * 60_000;
+  await world.create('t');
+  await world.write('t', 5);
+  for (const group of ['stopped', 'failing', 'busy']) await world.commit(group, 't', 1);
+  await world.cluster.run(stuckMs);
+  await world.commit('failing', 't', 1);
+  await world.commit('busy', 't', 2);
+  world.cluster.crash(machine);
+  world.cluster.start(machine);
+  await world.cluster.run(HALF_MINUTE);
+  expect([await isStuck('stopped'), await isStuck('busy')]).toEqual([true, false]);
+  await world.commit('failing', 't', 1);
+  await world.commit('busy', 't', 3);
+  await world.cluster.run(FIRST_COMMIT_MS_MAX + REPORT_INTERVAL_MS);
+  expect([await isStuck('failing'), await isStuck('busy')]).toEqual([true, false]);
+  const reported = world.report(machine)!.groups.filter(({ stalledMs }) => stalledMs > stuckMs);
+  expect(reported.map(({ group }) => group).sort()).toEqual(['failing', 'stopped']);
 });

@@ -13,6 +13,7 @@ import { droppedBy, isGroupAbandoned, isLongUnmoved } from './abandonment.ts';
 import { ChangedEnds } from './changedEnds.ts';
 import { LagReport } from './lagReport.ts';
 import { OffsetMoves } from './offsetMoves.ts';
+import { estimateUnmovedMs } from './unmovedEstimate.ts';
 import { UnreadResponder } from './unreadResponder.ts';
 import { UnreadRecords, lagStartOf } from './unreadRecords.ts';
 import type { PartitionOffset } from './unreadRecords.ts';
@@ -105,7 +106,7 @@ export class GroupLag {
     const isDropped = droppedBy(members);
     return {
       offsets: offsets.map((at, index) => {
-        const lag = this.#lagOf(group, at, unread[index] ?? null);
+        const lag = this.#withUnmoved(group, this.#lagOf(at, unread[index] ?? null));
         const isAbandoned =
           isIdle ||
           (isDropped(at.topic) && isLongUnmoved(this.#moves.unmoved(group, at), lag.behindMs));
@@ -115,11 +116,10 @@ export class GroupLag {
     };
   }
 
-  #lagOf(group: string, committed: PartitionOffset, unread: Unread | null): OffsetLag {
+  #lagOf(committed: PartitionOffset, unread: Unread | null): OffsetLag {
     const { metadata } = this.#router;
     const { topic, partition, offset } = committed;
     const record = partitionRecord(metadata, topic, partition);
-    const { forMs, isExact } = this.#moves.unmoved(group, committed);
     const known = {
       topic,
       partition,
@@ -127,15 +127,25 @@ export class GroupLag {
       logStartOffset: record?.logStartOffset ?? offset,
       isBelowStart: record !== undefined && offset < lowestValidOffset(record),
     };
-    const unmoved = isExact ? { unmovedMs: Math.round(forMs) } : {};
-    if (unread === null) return { ...known, ...unmoved };
+    if (unread === null) return known;
     const { endOffset, oldestMs } = unread;
     const from = lagStartOf(nextReadable(metadata, committed, offset), unread);
     const lag = countWithoutHoles(metadata, committed, { from, to: endOffset });
     const ageMs = oldestMs === undefined ? undefined : this.#context.clock.wallMs() - oldestMs;
     const behindMs = lag === 0 ? 0 : ageMs;
     const behind = behindMs === undefined ? {} : { behindMs: Math.max(0, behindMs) };
-    return { ...known, endOffset, lag, ...behind, ...unmoved };
+    return { ...known, endOffset, lag, ...behind };
+  }
+
+  #withUnmoved(group: string, lag: OffsetLag): OffsetLag {
+    const unmoved = this.#moves.unmoved(group, lag);
+    const unmovedMs = estimateUnmovedMs(unmoved, {
+      metadata: this.#router.metadata,
+      group,
+      behindMs: lag.behindMs ?? 0,
+      nowMs: this.#context.clock.wallMs(),
+    });
+    return unmoved.isExact || unmovedMs > 0 ? { ...lag, unmovedMs: Math.round(unmovedMs) } : lag;
   }
 }
 

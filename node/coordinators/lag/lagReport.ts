@@ -16,6 +16,7 @@ import { queueReportOf } from '../shares/queueReport.ts';
 import type { Unread } from '../../../protocol/peer/lag.ts';
 import type { DescribedMembers } from '../groups/describedMembers.ts';
 import { droppedBy, isGroupAbandoned, isLongUnmoved } from './abandonment.ts';
+import { estimateUnmovedMs } from './unmovedEstimate.ts';
 import { lagStartOf } from './unreadRecords.ts';
 import { PartitionEnds } from './partitionEnds.ts';
 import type { OffsetMoves } from './offsetMoves.ts';
@@ -258,13 +259,16 @@ export class LagReport {
     const { topic, partition, next, unread, end: to } = committed;
     const from = lagStartOf(next, unread);
     if (from >= to) return null;
-    const oldestMs = unread?.oldestMs ?? null;
+    const metadata = this.#parts.metadata.state;
+    const nowMs = context.clock.wallMs();
+    const behindMs = unread?.oldestMs === undefined ? null : Math.max(0, nowMs - unread.oldestMs);
+    const evidence = { metadata, group, behindMs: behindMs ?? 0, nowMs };
     return {
       topic,
       partition,
-      records: countWithoutHoles(this.#parts.metadata.state, committed, { from, to }),
-      behindMs: oldestMs === null ? null : Math.max(0, context.clock.wallMs() - oldestMs),
-      unmovedMs: moves.unmoved(group, committed).forMs,
+      records: countWithoutHoles(metadata, committed, { from, to }),
+      behindMs,
+      unmovedMs: estimateUnmovedMs(moves.unmoved(group, committed), evidence),
     };
   }
 }
