@@ -17,7 +17,6 @@ import { Operator } from './controller/operator.ts';
 import { HTTP_PORT } from './desired/names.ts';
 import type { OperatorDefaults } from './desired/types.ts';
 import type { KubeApi } from './kube/api.ts';
-import { loadUsable } from './kube/config.ts';
 import { podAccess } from './kube/podAccess.ts';
 import { HttpKubeApi } from './kube/httpApi.ts';
 import { MeasuredKubeApi } from './kube/measuredApi.ts';
@@ -66,8 +65,8 @@ export async function runOperator(settings: OperatorSettings): Promise<RunningOp
 }
 
 async function fromKubeconfig(): Promise<KubeConfig> {
-  const { KubeConfig } = await import('@kubernetes/client-node');
-  return loadUsable(new KubeConfig());
+  const { loadKubeconfig } = await import('./kube/kubeconfig.ts');
+  return loadKubeconfig({});
 }
 
 function operatorOf(

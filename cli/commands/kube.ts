@@ -30,7 +30,7 @@ const WHERE: Readonly<Record<string, FlagSpec>> = {
   },
 };
 const ACCESS =
-  'Uses your kubeconfig and permissions; `--context` chooses one of its contexts. A global install also provides the kubectl plugin: `kubectl walrus status`.';
+  'Uses your kubeconfig, with the same identity as kubectl; `--context` chooses one of its contexts. A global install also provides the kubectl plugin: `kubectl walrus status`.';
 const NAME: ArgumentSpec = {
   name: 'NAME',
   description: 'the WalrusCluster; optional if there is only one',

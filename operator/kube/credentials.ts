@@ -3,6 +3,7 @@
  * account of its pod. All problems with it, such as a failing plugin, a missing file or an expired
  * login, are temporary failures of the request: people can fix them while the operator runs.
  */
+import fs from 'node:fs/promises';
 import type https from 'node:https';
 import type { KubeConfig } from '@kubernetes/client-node';
 import type { Clock } from '../../base/system/clock.ts';
@@ -10,6 +11,7 @@ import { messageOf } from '../../base/errors.ts';
 import type { Logger } from '../../base/system/log.ts';
 import { KubeError } from './api.ts';
 import { pluginOf } from './credentialPlugin.ts';
+import type { Identity } from './identity.ts';
 import type { PodAccess } from './podAccess.ts';
 import type { Credential } from './credentialPlugin.ts';
 import { PluginCredentials } from './pluginCredentials.ts';
@@ -48,6 +50,7 @@ export class Credentials {
     try {
       const credential = (await within(signal, this.#plugin?.get())) ?? null;
       await within(signal, this.#config.applyToHTTPSOptions(options));
+      await within(signal, applyIdentity(options, this.#config.getCurrentUser()));
       identify(options, credential);
       this.#problem = null;
       return credential;
@@ -84,6 +87,20 @@ function takeOver(config: KubeConfig): void {
     contexts: config.getContexts(),
     currentContext: config.getCurrentContext(),
   });
+}
+
+/** Adds what the client library ignores. A token file is read each time, because it is renewed. */
+async function applyIdentity(options: https.RequestOptions, user: Identity | null): Promise<void> {
+  const headers = options.headers as Record<string, unknown>;
+  Object.assign(headers, user?.impersonation);
+  if (user?.tokenFile === undefined) return;
+  try {
+    const token = (await fs.readFile(user.tokenFile, 'utf8')).trim();
+    if (token === '') throw new Error(`the token file ${user.tokenFile} is empty`);
+    headers['Authorization'] = `Bearer ${token}`;
+  } catch (error) {
+    if (user.token === undefined) throw error;
+  }
 }
 
 /** Tokens may come from files, where the last line ends with a line break. */
