@@ -1,4 +1,5 @@
 /** Warns when retention by size cannot shrink a partition to its new limit (ADR 0203). */
+import { walrusCommand } from '../base/text/printedCommand.ts';
 import { isWalrusError } from '../base/errors.ts';
 import { sizeText } from '../base/units.ts';
 import type { Admin } from '../client/admin/admin.ts';
@@ -30,7 +31,10 @@ export async function retentionRemarks(
     const rest = remarks.splice(NAMED_PARTITIONS_MAX);
     return rest.length === 0
       ? remarks
-      : [...remarks, `and ${rest.length} more: see \`walrus topic describe ${topic}\``];
+      : [
+          ...remarks,
+          `and ${rest.length} more: see \`${walrusCommand('topic describe', [topic])}\``,
+        ];
   } catch (error) {
     if (!isWalrusError(error)) throw error;
     return [`the limit is set, but the space that it frees is unknown: ${error.message}`];
@@ -52,7 +56,12 @@ export function partitionRemark(
     return (
       `${topic}/${partition} keeps ${sizeText(keptBytes)} until more is written, because retention deletes only whole segments. ` +
       `To free space now, permanently deleting records within the newest ${sizeText(limitBytes)} too: ` +
-      `walrus topic delete-records ${topic} --partition ${partition} --before ${endOffset ?? 'latest'}`
+      walrusCommand(
+        'topic delete-records',
+        [topic],
+        `--partition ${partition}`,
+        `--before ${endOffset ?? 'latest'}`,
+      )
     );
   }
   return null;

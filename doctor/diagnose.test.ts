@@ -3,6 +3,7 @@ import { NOT_COUNTED } from '../protocol/admin/replication.ts';
 import type { DiskStatus, MemberStatus } from '../protocol/admin/types.ts';
 import { diagnose } from './diagnose.ts';
 import type { Facts, GroupFacts, NodeFacts } from './facts.ts';
+import { PRODUCTION_CHECKS } from './findings/production.ts';
 
 const SEGMENTS = {
   full: 0,
@@ -495,4 +496,11 @@ test('diagnose() names the older nodes while one of them leads the metadata', ()
   const nodes = [node(1), node(2, { version: '0.7.0' }), node(3)];
   const [finding] = diagnose({ ...WELL, nodes });
   expect(finding?.why).toContain('waiting for nodes 1, 3');
+});
+
+test('the remedy for a topic named --defaults changes only that topic', () => {
+  const findings = diagnose({ ...WELL, keptForever: ['--defaults'] }, PRODUCTION_CHECKS);
+  expect(findings.map(({ command }) => command)).toContain(
+    'walrus topic alter --retention 7d -- --defaults',
+  );
 });

@@ -1,4 +1,5 @@
 /** The highest limit that a node can have for a request, and what to do about a larger one. */
+import { walrusCommand } from '../text/printedCommand.ts';
 import { KIB, MIB } from '../units.ts';
 
 /** The most that `--max-frame-bytes` can be set to. */
@@ -50,7 +51,7 @@ export function unknownSizeAdvice(advice: string, limitBytes: number): string {
 }
 
 function topicRemedy(topic: string): string {
-  return `raise the topic's limit with \`walrus topic alter ${topic} --max-record-bytes SIZE\``;
+  return `raise the topic's limit with \`${walrusCommand('topic alter', [topic], '--max-record-bytes SIZE')}\``;
 }
 
 /** Whether no setting allows records much larger than this. */

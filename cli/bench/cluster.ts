@@ -1,4 +1,5 @@
 /** What a benchmark needs from the cluster: its clients and its topic. */
+import { walrusCommand } from '../../base/text/printedCommand.ts';
 import { randomBytes } from 'node:crypto';
 import { messageOf } from '../../base/errors.ts';
 import { connect, isWalrusError } from '../../client/index.ts';
@@ -66,5 +67,7 @@ export async function withTopic<T>(
 }
 
 function warnOfLeftover({ output }: CommandContext, name: string, why: string): void {
-  output.warn(`the temporary topic may be left (${why}): run \`walrus topic delete ${name}\``);
+  output.warn(
+    `the temporary topic may be left (${why}): run \`${walrusCommand('topic delete', [name])}\``,
+  );
 }

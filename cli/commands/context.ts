@@ -1,4 +1,5 @@
 /** `walrus context ...`. */
+import { walrusCommand } from '../../base/text/printedCommand.ts';
 import fs from 'node:fs';
 import path from 'node:path';
 import type { CommandBody, Given } from '../command.ts';
@@ -44,7 +45,8 @@ export const contextSet: CommandBody = {
     all.contexts.set(name, saved);
     writeContexts(all);
     context.output.result({ name, ...saved }, `saved context ${name}`);
-    if (all.current !== name) context.output.note(`to make it current: walrus context use ${name}`);
+    if (all.current !== name)
+      context.output.note(`to make it current: ${walrusCommand('context use', [name])}`);
     return undefined;
   },
 };

@@ -1,4 +1,5 @@
 /** Compares the plan of a forced recovery with the cluster's newest backup. */
+import { flagWith, walrusCommand } from '../../base/text/printedCommand.ts';
 import { counted } from '../../base/text/counted.ts';
 import { WalrusError, isWalrusError } from '../../base/errors.ts';
 import type { PartitionPlan, RecoveryPlan } from '../../node/io/disk/stoppedNode.ts';
@@ -49,9 +50,15 @@ export async function checkBackup(context: CommandContext, plan: RecoveryPlan): 
     output.note(`The ${what} has no records that this disk lacks. ${CLAIM}`);
     return;
   }
+  const restore = walrusCommand(
+    'cluster restore',
+    [],
+    flagWith('--restore-from', location),
+    flagWith('--restore-cluster', plan.clusterId),
+  );
   const problem =
     `the ${what} has records that this disk lacks, in ${counted(richer.length, 'partition')} (${listed(richer)}). ` +
-    `Unless other disks have survived, restore it instead: \`walrus cluster restore --restore-from ${location} --restore-cluster ${plan.clusterId}\``;
+    `Unless other disks have survived, restore it instead: \`${restore}\``;
   if (isGiven(context, 'ignore-backup'))
     output.warn(`As requested, this ignores that ${problem}. ${CLAIM}`);
   else if (!isGiven(context, 'yes')) output.warn(`This needs --ignore-backup, because ${problem}`);

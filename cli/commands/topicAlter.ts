@@ -1,4 +1,5 @@
 /** `walrus topic alter`: settings, partitions and replication factor of a topic that exists. */
+import { walrusCommand } from '../../base/text/printedCommand.ts';
 import type { TopicChanges } from '../../client/admin/topics.ts';
 import type { CommandBody, CommandContext } from '../command.ts';
 import { integerOf, isGiven, textOf } from '../command.ts';
@@ -67,7 +68,7 @@ export const topicAlter: CommandBody = {
     context.output.result({ topic, settings: configs, ...layout }, `changed ${what}`);
     if (layout.replicationFactor !== undefined) {
       context.output.note(
-        `Its segments follow in the background: \`walrus topic describe ${topic ?? ''}\` shows the progress.`,
+        `Its segments follow in the background: \`${walrusCommand('topic describe', [topic ?? 'TOPIC'])}\` shows the progress.`,
       );
     }
     await remarkOnFrames(context, topic);

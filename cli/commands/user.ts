@@ -1,4 +1,5 @@
 /** `walrus user ...`. */
+import { walrusCommand } from '../../base/text/printedCommand.ts';
 import { nearest } from '../../base/text/nearest.ts';
 import { USER_QUOTAS } from '../../base/access/quotas.ts';
 import { WalrusError } from '../../client/index.ts';
@@ -123,7 +124,7 @@ export const quotaSet: CommandBody = {
     if (Object.keys(quotas).length === 0) {
       const flags = Object.keys(QUOTA_FLAGS).map((flag) => `--${flag}`);
       throw new UsageError(
-        `Give ${flags.join(', ')}; to see the quotas, use walrus quota list ${name}`,
+        `Give ${flags.join(', ')}; to see the quotas, use ${walrusCommand('quota list', [name])}`,
       );
     }
     const { admin } = await context.client();

@@ -20,7 +20,7 @@ export const principalsUnmatched: Check = ({ unmatchedPrincipals = [], principal
     severity: 'warning',
     what: `The ACLs or quotas of ${quoted(name)} apply to nobody`,
     why: `${advice?.[name] ?? principalAdvice(name) ?? 'Correct the name'}; to rename them, add them again and remove these`,
-    command: `walrus acl list | grep -F ${shellWord(name) ?? ':'}; walrus quota list`,
+    command: `walrus acl list | grep -F -e ${shellWord(name) ?? ':'}; walrus quota list`,
   }));
 
 /** The upgrade to feature level 10 has made such ACLs, which outlive those that they copy. */

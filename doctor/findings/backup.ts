@@ -1,4 +1,5 @@
 /** Whether the cluster could be restored, and whether it is alone in its store. */
+import { flagWith, walrusCommand } from '../../base/text/printedCommand.ts';
 import { ageText } from '../../base/text/ageText.ts';
 import { counted } from '../../base/text/counted.ts';
 import { timeLeftText } from '../../base/text/progressText.ts';
@@ -81,7 +82,12 @@ function predecessor({ predecessors }: BackupStatus): Finding | null {
     severity: 'warning',
     what: `This cluster began empty, and its object store has cluster ${last.clusterId}, which was last backed up at ${new Date(last.lastBackupAtMs).toISOString()}`,
     why: `If it was meant to continue that one, stop the producers and restore that backup on other disks. Otherwise, add ${ids} to ignoreBackupsOf. If the other cluster still runs, this ends after its next backup`,
-    command: `walrus cluster restore --restore-from LOCATION --restore-cluster ${last.clusterId}`,
+    command: walrusCommand(
+      'cluster restore',
+      [],
+      '--restore-from LOCATION',
+      flagWith('--restore-cluster', last.clusterId),
+    ),
   };
 }
 
@@ -173,7 +179,7 @@ export function topicsNotBackedUp({ tiering }: Pick<Facts, 'tiering'>): Finding[
       severity: 'notice',
       what: `${counted(count, 'topic is', 'topics are')} not backed up${which}`,
       why: 'Losing the disks would cost their records. They have backup.enable=false or remote.log.copy.disable=true. Below feature level 10, remote.storage.enable=false has that effect, and the upgrade turns it into backup.enable=false',
-      command: `walrus topic alter ${names[0] ?? 'TOPIC'} --config backup.enable=true --config remote.log.copy.disable=default   # unless its records must stay out of the object store`,
+      command: `${walrusCommand('topic alter', [names[0] ?? 'TOPIC'], '--config backup.enable=true', '--config remote.log.copy.disable=default')}   # unless its records must stay out of the object store`,
     },
   ];
 }

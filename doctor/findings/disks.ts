@@ -1,4 +1,5 @@
 /** Disks that have failed, are full or slow. */
+import { walrusCommand } from '../../base/text/printedCommand.ts';
 import { sizeText } from '../../base/units.ts';
 import { ageText } from '../../base/text/ageText.ts';
 import { counted } from '../../base/text/counted.ts';
@@ -25,7 +26,7 @@ export const disksFailed: Check = ({ nodes }) =>
       severity: 'critical',
       what: `The disk of node ${nodeId} accepts no writes`,
       why: 'A write or sync failed, so the node is read-only until it restarts with a healthy disk',
-      command: `walrus cluster can-restart ${nodeId}`,
+      command: walrusCommand('cluster can-restart', [nodeId]),
     }));
 
 /** A sync that has not returned counts with its age. */

@@ -1,4 +1,5 @@
 /** Nodes whose event loop is saturated, and the remedy for each cause. */
+import { flagWith, walrusCommand } from '../../base/text/printedCommand.ts';
 import { quoted, shellWord } from '../../base/text/quoting.ts';
 import { KIB, sizeText } from '../../base/units.ts';
 import type { EventLoopStatus, HeaviestUser } from '../../protocol/admin/eventLoop.ts';
@@ -46,7 +47,7 @@ function remedyFor(own: EventLoopStatus, all: readonly EventLoopStatus[]): Remed
     own.hotPartition ?? all.find(({ saturation }) => saturation === 'HotPartition')?.hotPartition;
   if (typeof hot === 'string') {
     const why = `The partition ${hot} is hot, and more nodes cannot share it: add partitions, or spread the keys`;
-    return { why, command: `walrus topic describe ${hot.slice(0, hot.lastIndexOf('/'))}` };
+    return { why, command: walrusCommand('topic describe', [hot.slice(0, hot.lastIndexOf('/'))]) };
   }
   const spareCount = all.filter(({ utilization }) => utilization < SPARE_UTILIZATION_MAX).length;
   if (2 * spareCount > all.length) {
@@ -74,17 +75,17 @@ function quotaAdvice({ heaviestUser }: EventLoopStatus): string {
 
 /** All clients of a user share its quota, and without authentication, that is everybody. */
 function quotaFor({ user, rate, perSecond, client }: HeaviestUser): string {
-  const command = `walrus quota set ${shellWord(user) ?? 'USER'}`;
+  const command = (...flags: string[]): string => walrusCommand('quota set', [user], ...flags);
   const halfOf = (amount: number): string => {
     const half = Math.ceil(amount / 2);
     return `${QUOTA_FLAGS[rate]} ${rate === 'requestsPerSecond' ? half : `${Math.ceil(half / KIB)}KiB`}`;
   };
   if (client.id === '')
-    return `\`${command} ${halfOf(perSecond)}\` halves that, but slows all clients of this user`;
+    return `\`${command(halfOf(perSecond))}\` halves that, but slows all clients of this user`;
   // Nodes shorten a long id, which then matches no quota.
   const canSingleOut = 2 * client.perSecond > perSecond && !client.id.endsWith('…');
-  const id = (canSingleOut ? shellWord(client.id) : null) ?? "'*'";
-  return `\`${command} --client-id=${id} ${halfOf(client.perSecond)}\` halves the rate of its heaviest client id, and spares light ones`;
+  const id = canSingleOut && shellWord(client.id) !== null ? client.id : '*';
+  return `\`${command(flagWith('--client-id', id), halfOf(client.perSecond))}\` halves the rate of its heaviest client id, and spares light ones`;
 }
 
 function percent(share: number): string {

@@ -1,4 +1,5 @@
 /** Load that balancing cannot spread. */
+import { walrusCommand } from '../../base/text/printedCommand.ts';
 import type { Check } from '../finding.ts';
 
 export const partitionsTooBusy: Check = ({ tooBusyPartitions = [] }) =>
@@ -6,5 +7,5 @@ export const partitionsTooBusy: Check = ({ tooBusyPartitions = [] }) =>
     severity: 'warning',
     what: `The partition ${topic}/${partition} is too busy for any node`,
     why: 'It saturates its leader alone, so neither moves nor more nodes help. Add partitions, spread the keys, or send larger batches',
-    command: `walrus topic describe ${topic}`,
+    command: walrusCommand('topic describe', [topic]),
   }));

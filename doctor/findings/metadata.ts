@@ -1,4 +1,5 @@
 /** Whether nodes answer at all, and whether they can agree on the metadata. */
+import { flagWith, walrusCommand } from '../../base/text/printedCommand.ts';
 import { LOST_QUORUM_ADVICE } from '../../base/cluster/lostQuorum.ts';
 import type { ErrorCode } from '../../base/errors.ts';
 import type { Facts, NodeFacts } from '../facts.ts';
@@ -64,7 +65,7 @@ export const clientPortsSilent: Check = (facts) => {
         severity: 'notice',
         what: `No node responds at ${listed(addresses)}`,
         why: clientProblem,
-        command: `walrus doctor --addr ${other.clientAddress}`,
+        command: walrusCommand('doctor', [], flagWith('--addr', other.clientAddress)),
       },
     ];
   }

@@ -1,4 +1,5 @@
 /** Mirrored topics that need attention. */
+import { walrusCommand } from '../../base/text/printedCommand.ts';
 import {
   MIRROR_TROUBLES,
   isLeftBehind,
@@ -48,12 +49,11 @@ export function mirrorsTroubled({ mirrors }: Pick<Facts, 'mirrors'>): Finding[] 
     const [first] = found;
     if (first === undefined) return [];
     const [what, remedy] = WORDS[kind];
-    const named = `${first.topic.startsWith('-') ? ' --' : ''} ${first.topic}`;
     return {
       severity: 'warning',
       what: `${what} ${listed([...new Set(found.map(({ topic }) => topic))])}`,
       why: `${first.topic}: ${first.message}; ${remedy}`,
-      command: `walrus mirror status${kind === 'NotCopied' ? '' : named}`,
+      command: walrusCommand('mirror status', kind === 'NotCopied' ? [] : [first.topic]),
     };
   });
 }

@@ -1,4 +1,5 @@
 /** Topics that Kafka clients expect to be created on first use. */
+import { walrusCommand } from '../../base/text/printedCommand.ts';
 import { quoted } from '../../base/text/quoting.ts';
 import { listed } from '../finding.ts';
 import type { Check } from '../finding.ts';
@@ -8,9 +9,8 @@ export const MISSING_TOPIC_REPORTED_MS = 3_600_000;
 /** Further topics share one finding. */
 const FINDINGS_MAX = 5;
 
-/** A valid topic name needs no quotes in a shell, but it can look like a flag. */
 export function formatCreateCommand(topic: string): string {
-  return `walrus topic create ${topic.startsWith('-') ? '-- ' : ''}${topic}`;
+  return walrusCommand('topic create', [topic]);
 }
 
 export const topicsMissing: Check = ({ nodes }) => {

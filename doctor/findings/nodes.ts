@@ -1,4 +1,5 @@
 /** What is wrong with single nodes: processes, clocks, addresses, versions. */
+import { flagWith, walrusCommand } from '../../base/text/printedCommand.ts';
 import { counted } from '../../base/text/counted.ts';
 import { NO_RECORDS, rangesText } from '../../protocol/admin/replication.ts';
 import { withLaterReleases } from '../../protocol/admin/upgrade.ts';
@@ -101,7 +102,7 @@ export const nodesDraining: Check = ({ nodes }) =>
       severity: 'notice',
       what: `Node ${nodeId} is draining and takes on no new leadership`,
       why: 'It was drained in preparation for a restart; the restart ends the drain',
-      command: `walrus drain --undo --http ${httpAddress}`,
+      command: walrusCommand('drain', [], '--undo', flagWith('--http', httpAddress)),
     }));
 
 export const nodesLeaving: Check = ({ departures }) =>
@@ -117,7 +118,7 @@ export const nodesLeaving: Check = ({ departures }) =>
       why: isStuck
         ? `Its decommission is stuck: ${problem}`
         : `It is being decommissioned, and ${left}`,
-      command: `walrus node decommission ${nodeId} --wait   # or cancel-decommission`,
+      command: `${walrusCommand('node decommission', [nodeId], '--wait')}   # or cancel-decommission`,
     };
   });
 
@@ -137,7 +138,7 @@ export const nodesBehind: Check = ({ nodes, replication }) => {
       severity: 'notice',
       what: `${nodesText(behind)} ${behind.length === 1 ? 'is' : 'are'} still catching up`,
       why: `${work}; ${hasLoss(replication) ? AFTER_LOSS : 'restart no other node until that is done'}`,
-      command: `walrus cluster can-restart ${first.nodeId}`,
+      command: walrusCommand('cluster can-restart', [first.nodeId]),
     },
   ];
 };

@@ -1,4 +1,5 @@
 /** The items of docs/production.md that a cluster can report. `doctor --production` adds them. */
+import { walrusCommand } from '../../base/text/printedCommand.ts';
 import { counted } from '../../base/text/counted.ts';
 import type { NodeSetup } from '../../protocol/admin/types.ts';
 import { listed, nodesText } from '../finding.ts';
@@ -137,7 +138,7 @@ const retentionUnlimited: Check = ({ keptForever }) => {
     severity: 'notice',
     what: `Records are never deleted in ${counted(topics.length, 'topic')}: ${listed(topics)}`,
     why: "Unlike Kafka's, the default retention is unlimited. Setting one permanently deletes the older records",
-    command: `walrus topic alter ${topics[0] ?? ''} --retention 7d`,
+    command: walrusCommand('topic alter', [topics[0] ?? 'TOPIC'], '--retention 7d'),
   });
 };
 

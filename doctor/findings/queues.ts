@@ -1,4 +1,5 @@
 /** Queues that cannot continue although the cluster works. */
+import { walrusCommand } from '../../base/text/printedCommand.ts';
 import { JOB_OVERDUE_MS, JOB_STUCK_MS } from '../../base/cluster/jobStalls.ts';
 import { ageText } from '../../base/text/ageText.ts';
 import { counted } from '../../base/text/counted.ts';
@@ -92,6 +93,5 @@ function findBlockedKeys({ group, blockedKeys }: QueueFacts): Finding | null {
 }
 
 function commandFor(verb: string, group: string): string {
-  const word = group.startsWith('-') ? null : shellWord(group);
-  return word === null ? 'walrus queue list' : `walrus queue ${verb} ${word}`;
+  return shellWord(group) === null ? 'walrus queue list' : walrusCommand(`queue ${verb}`, [group]);
 }

@@ -1,4 +1,5 @@
 /** Whether records can be written, and are read. */
+import { walrusCommand } from '../../base/text/printedCommand.ts';
 import { quoted, shellWord } from '../../base/text/quoting.ts';
 import { ageText } from '../../base/text/ageText.ts';
 import { counted } from '../../base/text/counted.ts';
@@ -92,9 +93,8 @@ export const groupsAbandoned: Check = ({ groups }) =>
   }));
 
 function describeCommand(group: string): string {
-  const word = shellWord(group);
-  if (word === null) return 'walrus group list --json';
-  return `walrus group describe ${group.startsWith('-') ? '-- ' : ''}${word}`;
+  if (shellWord(group) === null) return 'walrus group list --json';
+  return walrusCommand('group describe', [group]);
 }
 
 /** Each group with its partitions as text, and the first of them. */

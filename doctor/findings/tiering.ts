@@ -1,4 +1,5 @@
 /** Whether the object store works, and has what it should. */
+import { walrusCommand } from '../../base/text/printedCommand.ts';
 import { ageText } from '../../base/text/ageText.ts';
 import { assertDefined } from '../../base/assert.ts';
 import { resemblesBucket } from '../../base/system/objectStore.ts';
@@ -86,7 +87,7 @@ export function objectsDamaged({ tiering }: TieringFacts): Finding[] {
     severity: 'critical',
     what: `The object store has missing or corrupt objects, such as that of ${topic}/${partition}, offsets ${from}-${to - 1}`,
     why: `Unless the disks still have them, consumers stop there. ${damageAdvice({ topic, partition, to, key })}`,
-    command: `walrus verify ${topic}`,
+    command: walrusCommand('verify', [topic]),
   }));
 }
 

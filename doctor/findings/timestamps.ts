@@ -1,4 +1,5 @@
 /** One timestamp in the future matches every later lookup by time, and closes all windows. */
+import { walrusCommand } from '../../base/text/printedCommand.ts';
 import { counted } from '../../base/text/counted.ts';
 import { listed } from '../finding.ts';
 import type { Check } from '../finding.ts';
@@ -16,7 +17,11 @@ export const timestampsInFuture: Check = ({ timestamps }) => {
       severity: 'notice',
       what: `Timestamps are over an hour in the future in ${counted(topics.length, 'topic')}: ${listed(topics)}`,
       why: `A producer may be sending microseconds, as at offset ${first.offset} of ${first.topic}/${first.partition}. Until such a record is deleted, lookups by time stop at it, and windowed applications drop later records. Fix the producer, then set a limit`,
-      command: `walrus topic alter ${first.topic} --config message.timestamp.after.max.ms=${AHEAD_MS_MAX}`,
+      command: walrusCommand(
+        'topic alter',
+        [first.topic],
+        `--config message.timestamp.after.max.ms=${AHEAD_MS_MAX}`,
+      ),
     },
   ];
 };

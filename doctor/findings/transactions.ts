@@ -1,5 +1,6 @@
 /** Transactions that hold `read_committed` consumers back. */
-import { quoted, shellWord } from '../../base/text/quoting.ts';
+import { walrusCommand } from '../../base/text/printedCommand.ts';
+import { quoted } from '../../base/text/quoting.ts';
 import { ageText } from '../../base/text/ageText.ts';
 import type { Facts } from '../facts.ts';
 import { listed } from '../finding.ts';
@@ -19,7 +20,6 @@ export function transactionsOld({ transactions }: Pick<Facts, 'transactions'>): 
     .slice(0, SHOWN_COUNT_MAX)
     .map(({ transactionalId, state, ageMs, timeoutMs, partitions }) => {
       const places = listed(partitions.map(({ topic, partition }) => `${topic}/${partition}`));
-      const word = shellWord(transactionalId) ?? 'ID';
       const isOpen = state === 'Ongoing';
       return {
         severity: ageMs >= WARNING_AGE_MS ? 'warning' : 'notice',
@@ -28,7 +28,7 @@ export function transactionsOld({ transactions }: Pick<Facts, 'transactions'>): 
           ? `It is open, and times out after ${ageText(timeoutMs)}; if its producer will not return, abort it`
           : 'It is decided, and its markers wait until these partitions accept writes',
         command: isOpen
-          ? `walrus transaction abort ${word.startsWith('-') ? '-- ' : ''}${word}`
+          ? walrusCommand('transaction abort', [transactionalId])
           : 'walrus cluster status',
       };
     });

@@ -3,6 +3,7 @@
  * It never does so in another store, or while such a cluster, or another successor, still writes.
  * If such a cluster runs beside it, it copies the objects instead (ADR 0721).
  */
+import { walrusCommand } from '../../base/text/printedCommand.ts';
 import { encodeUtf8 } from '../../base/binary/bytes.ts';
 import type { StoreReader } from '../../base/system/objectStore.ts';
 import type { TieringContext } from '../tiering/settings.ts';
@@ -126,7 +127,7 @@ async function obstacleTo(
     if (nowMs - lastMs < MISSED_COUNT * intervalMs)
       return `Cluster ${user} needs them, and has backed up recently. Adoption begins once it has stopped`;
     if (lastMs > endMs)
-      return `Cluster ${user} needs them, and has run since this one was restored. If it is gone, run \`walrus cluster adopt ${adopted}\``;
+      return `Cluster ${user} needs them, and has run since this one was restored. If it is gone, run \`${walrusCommand('cluster adopt', [adopted])}\``;
   }
   return null;
 }

@@ -2,6 +2,7 @@
  * Decides what a client may do, for all protocols. Requests are checked on the node to which the
  * client is connected; a node that they are forwarded to trusts it.
  */
+import { flagWith, walrusCommand } from '../../base/text/printedCommand.ts';
 import { ANY, flagOf, hasPlainName, aclProblem, showResource } from '../../base/access/access.ts';
 import type { Access, Acl } from '../../base/access/access.ts';
 import { clientHostOf } from '../../base/access/aclHosts.ts';
@@ -187,10 +188,10 @@ function notAuthorized({ user, account }: Caller, needs: Needs, aclAdvice: strin
 function aclsFor(user: string, needs: Needs): string {
   if (isGroupPrincipal(user)) return 'this name stands for a group, so give the user another one';
   const flags = needs.slice(0, SHOWN_MAX).map(flagsFor);
-  if (!/^[\w.-]+$/.test(user) || flags.includes(null)) {
+  if (!/^[\w.-]+$/.test(user) || !flags.every((each) => each !== null)) {
     return 'an administrator can add an ACL for it';
   }
-  return flags.map((each) => `walrus acl allow ${user} ${each}`).join(', ');
+  return flags.map((each) => walrusCommand('acl allow', [user], each)).join(', ');
 }
 
 /** null if no command allows exactly this. */
@@ -201,7 +202,6 @@ function flagsFor(need: Access): string | null {
   const acl = { ...need, principal: ANY, pattern: 'literal', effect: 'allow' } as const;
   if (name === ANY || aclProblem(acl) !== null) return null;
   const option = resource === 'transactionalId' ? 'transactional-id' : resource;
-  if (hasPlainName(acl)) return `${flag} --${option} ${name}`;
-  const word = shellWord(name);
-  return word === null ? null : `${flag} --literal-${option} ${word}`;
+  if (hasPlainName(acl)) return `${flag} ${flagWith(`--${option}`, name)}`;
+  return shellWord(name) === null ? null : `${flag} ${flagWith(`--literal-${option}`, name)}`;
 }

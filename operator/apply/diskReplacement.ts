@@ -3,6 +3,7 @@
  * claim and its pod are deleted, and Kubernetes creates both again. After a crash at any point, the
  * same steps can be repeated.
  */
+import { walrusCommand } from '../../base/text/printedCommand.ts';
 import { assertDefined } from '../../base/assert.ts';
 import type { ClusterStatus } from '../../protocol/admin/types.ts';
 import { isManagedByHost } from '../api/placement.ts';
@@ -145,7 +146,7 @@ async function isHostStillGone(
 function lastCopies({ ordinal }: Replacement, diskId: string, count: number): string {
   return (
     `the disk of node ${ordinal} has replicas of ${count} segments that the other disks cannot replace. ` +
-    `\`walrus cluster mark-disk-lost ${diskId}\` says what would be lost`
+    `\`${walrusCommand('cluster mark-disk-lost', [diskId])}\` says what would be lost`
   );
 }
 

@@ -1,4 +1,5 @@
 /** The part of the cluster status that says what the loss of one zone or host would stop. */
+import { walrusCommand } from '../../base/text/printedCommand.ts';
 
 export const DOMAIN_KINDS = ['zone', 'host'] as const;
 export type DomainKind = (typeof DOMAIN_KINDS)[number];
@@ -40,5 +41,9 @@ export function unreplicatedNames({ unreplicatedTopics }: FailureDomains): strin
 
 /** The command that replicates the first of them. */
 export function replicateCommand({ unreplicatedTopics }: FailureDomains): string {
-  return `walrus topic alter ${unreplicatedTopics?.firstNames[0] ?? 'TOPIC'} --replication-factor 3`;
+  return walrusCommand(
+    'topic alter',
+    [unreplicatedTopics?.firstNames[0] ?? 'TOPIC'],
+    '--replication-factor 3',
+  );
 }

@@ -2,6 +2,7 @@
  * Tells a read of lost records from one that has to wait for a replica. The disks are asked in the
  * background, so that other partitions are not held up: the reader's retry gets the verdict.
  */
+import { flagWith, walrusCommand } from '../../../base/text/printedCommand.ts';
 import { WalrusError, isWalrusError } from '../../../base/errors.ts';
 import type { Offset, SegmentId } from '../../../base/units.ts';
 import { rangeText } from '../../../protocol/admin/replication.ts';
@@ -94,7 +95,7 @@ export class LostReads {
       const range = rangeText({ topic, partition, from, to });
       const error = new WalrusError(
         'REPLICA_UNKNOWN',
-        `Records were lost with their disks: ${range}; to let consumers continue, see \`walrus cluster accept-loss --topic ${topic}\``,
+        `Records were lost with their disks: ${range}; to let consumers continue, see \`${walrusCommand('cluster accept-loss', [], flagWith('--topic', topic))}\``,
         { details: { topic, partition, lostFrom: from, ...(to === null ? {} : { lostTo: to }) } },
       );
       // Kafka's Fetch has no field for the message.

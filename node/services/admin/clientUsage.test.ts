@@ -40,12 +40,12 @@ test('doctor names the user whose many clients saturate a node, and the quota', 
 });
 
 test.each([
-  [['hog', 'hog', 'shop'], '`walrus quota set anonymous --client-id=hog --consume 1024KiB`'],
-  [["it's $x"], `--client-id='it'\\''s $x' --consume 512KiB`],
-  [['a', 'b', 'c'], "`walrus quota set anonymous --client-id='*' --consume 512KiB`"],
+  [['hog', 'hog', 'shop'], '`walrus quota set anonymous --client-id hog --consume 1024KiB`'],
+  [["it's $x"], `--client-id 'it'\\''s $x' --consume 512KiB`],
+  [['a', 'b', 'c'], "`walrus quota set anonymous --client-id '*' --consume 512KiB`"],
   [[''], '`walrus quota set anonymous --consume 512KiB` halves that, but slows all'],
-  [['two\nlines'], "--client-id='*'"],
-  [['shortened…'], "--client-id='*'"],
+  [['two\nlines'], "--client-id '*'"],
+  [['shortened…'], "--client-id '*'"],
 ])("doctor's quota for the client ids %j spares the user's others if it can", (ids, advice) => {
   const usage = new ClientUsage(0);
   const rates = { produceBytesPerSecond: 0, consumeBytesPerSecond: MIB, requestsPerSecond: 0 };

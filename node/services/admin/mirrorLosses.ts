@@ -1,4 +1,5 @@
 /** Keeps a mirror that has lost records on this cluster's disks from passing as complete (M8). */
+import { flagWith, walrusCommand } from '../../../base/text/printedCommand.ts';
 import { MIRROR_NOTES_MAX } from '../../../base/cluster/mirrors.ts';
 import type { Level5Change, MirrorChange } from '../../../base/cluster/mirrors.ts';
 import { WalrusError, isWalrusError } from '../../../base/errors.ts';
@@ -49,7 +50,7 @@ export async function lossRejection(
     if (lost === undefined) return null;
     return new WalrusError(
       'CONFLICT',
-      `Copied records were lost with their disks here: ${rangeText(lost)}. See \`walrus cluster accept-loss --topic ${topic}\` and docs/mirroring.md#losses`,
+      `Copied records were lost with their disks here: ${rangeText(lost)}. See \`${walrusCommand('cluster accept-loss', [], flagWith('--topic', topic))}\` and docs/mirroring.md#losses`,
     );
   } catch (error) {
     if (!isWalrusError(error)) throw error;

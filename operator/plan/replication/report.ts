@@ -1,4 +1,5 @@
 /** The metadata leader's report on replicas, and what it says about each disk. */
+import { walrusCommand } from '../../../base/text/printedCommand.ts';
 import { NO_RECORDS, rangesText, replicationStateOf } from '../../../protocol/admin/replication.ts';
 import type { DiskRisk, ReplicationStatus } from '../../../protocol/admin/replication.ts';
 import type { ClusterStatus } from '../../../protocol/admin/types.ts';
@@ -69,7 +70,7 @@ export function whyNeeded(
 export function costOfLosing(status: ClusterStatus | null, diskId: string): string {
   const records = riskOf(status, diskId)?.irreplaceable ?? null;
   if (records === null) {
-    return `Giving up the disk may destroy records: check with walrus cluster mark-disk-lost ${diskId}`;
+    return `Giving up the disk may destroy records: check with ${walrusCommand('cluster mark-disk-lost', [diskId])}`;
   }
   if (records.segments === 0) return 'Giving up the disk would destroy no records';
   return `Giving up the disk would destroy the last known replica of ${rangesText(records)}`;
