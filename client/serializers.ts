@@ -40,6 +40,14 @@ export interface Deserializers<Value = unknown, Key = unknown> {
   readonly valueDeserializer?: AsyncDeserializer<Value>;
 }
 
+/** Whether `await` would wait for a value. */
+export function isPromise(value: unknown): value is PromiseLike<unknown> {
+  return (
+    typeof value === 'object' &&
+    typeof (value as Partial<PromiseLike<unknown>> | null)?.then === 'function'
+  );
+}
+
 /** The result of a serializer or deserializer that has returned a promise. */
 export class Pending {
   readonly promise: Promise<unknown>;
@@ -52,10 +60,7 @@ export class Pending {
 
   /** Wraps a promise, and returns any other result as it is. */
   static ifPromise(result: unknown): unknown {
-    const isPromise =
-      typeof result === 'object' &&
-      typeof (result as Partial<PromiseLike<unknown>> | null)?.then === 'function';
-    return isPromise ? new Pending(result as PromiseLike<unknown>) : result;
+    return isPromise(result) ? new Pending(result) : result;
   }
 
   /** Returns what to await for a result of `ifPromise`. */

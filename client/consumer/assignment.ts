@@ -137,7 +137,7 @@ export class Assignment {
   /** Returns no more records, and waits until the program has finished its current one. */
   async drain(): Promise<void> {
     this.stop();
-    if (await this.reading.untilTurn(HAND_OVER_MS_MAX)) return;
+    if (await this.reading.loops.untilTurn(HAND_OVER_MS_MAX)) return;
     this.#context.world.warn?.(
       `The loop of group ${this.#options.group} is still busy after ${HAND_OVER_MS_MAX} ms, so its ` +
         'record is not committed. Inside the loop, call stop() instead of awaiting client.close()',
@@ -150,7 +150,7 @@ export class Assignment {
     const earlier = this.#listener.failure;
     await this.#revoke(cursors);
     const { failure } = this.#listener;
-    this.reading.putBacks.warnIfStuck();
+    if (this.#isAutomatic) this.reading.putBacks.warnOfClose(cursors);
     if (this.#isAutomatic && failure === null) await this.#commitLast(cursors);
     // If that fails, the others notice it by the missing heartbeats.
     await this.#member.leave().catch(unlessBug);
@@ -176,7 +176,7 @@ export class Assignment {
   release(): void {
     this.#isOver = true;
     this.stop();
-    this.reading.endWaits();
+    this.reading.loops.endWaits();
     this.commits.stop();
     for (const unwatch of this.#unwatch.splice(0)) unwatch();
     this.#member.stop();
@@ -285,7 +285,7 @@ export class Assignment {
   async #take(share: MemberPartitions): Promise<void> {
     const wanted = new Set(share.map(keyOf));
     const leaving = this.reading.cursors.filter(({ read }) => !wanted.has(keyOf(read)));
-    const isInHand = (cursor: Cursor): boolean => this.reading.isInHand(cursor);
+    const isInHand = (cursor: Cursor): boolean => this.reading.loops.isInHand(cursor);
     const inHand = leaving.filter(isInHand);
     const idle = leaving.filter((each) => !isInHand(each));
     for (const cursor of leaving) this.reading.remove(cursor);
@@ -300,8 +300,8 @@ export class Assignment {
 
   async #giveAway(cursors: readonly Cursor[]): Promise<void> {
     for (const cursor of cursors) this.#leaving.add(cursor);
-    if (cursors.some((cursor) => this.reading.isInHand(cursor))) {
-      await this.reading.untilTurn(HAND_OVER_MS_MAX);
+    if (cursors.some((cursor) => this.reading.loops.isInHand(cursor))) {
+      await this.reading.loops.untilTurn(HAND_OVER_MS_MAX);
     }
     await this.#revoke(cursors.filter((each) => this.#leaving.has(each)));
     // If that fails, the other member begins at the position before.

@@ -4,7 +4,8 @@ import type { Offset } from '../../base/units.ts';
 import { isSparse } from '../../protocol/recordBatch.ts';
 import type { RecordHeader } from '../../protocol/recordBatchBuilder.ts';
 import { RecordIterator } from '../../protocol/recordIterator.ts';
-import { awaited, deserialized, isPending } from '../serializers.ts';
+import { isSendResult } from '../producer/sendResults.ts';
+import { awaited, deserialized, isPending, isPromise } from '../serializers.ts';
 import type { Deserializers } from '../serializers.ts';
 import { Outage } from './outages.ts';
 
@@ -111,13 +112,19 @@ export class ConsumedBatch<Value = Buffer, Key = Buffer> implements FetchedBatch
   /**
    * Calls `visit` for each record in order, without creating an object for each. This is the fast
    * way.
-   * @throws {WalrusError} CORRUPT_BATCH when the rest cannot be read.
+   * @throws {WalrusError} CORRUPT_BATCH when the rest cannot be read; INVALID_CONFIG if `visit`
+   *   returns a promise, since the batch would be done before its records are.
    */
   forEach(visit: (record: VisitedRecord) => void): void {
+    const call: (record: VisitedRecord) => unknown = visit;
+    const checked = (record: VisitedRecord): void => {
+      const result = call(record);
+      if (isPromise(result) && !isSendResult(result)) throw notAwaited();
+    };
     const records = this.#open(this.#records);
     while (this.#next(records)) {
-      visit(records);
-      RecordIterator.visitUsual(records, visit);
+      checked(records);
+      RecordIterator.visitUsual(records, checked);
     }
   }
 
@@ -224,6 +231,12 @@ export class ConsumedBatch<Value = Buffer, Key = Buffer> implements FetchedBatch
     this.#reader.onUnreadable(error);
     return error;
   }
+}
+
+function notAwaited(): WalrusError {
+  const advice = 'use run(), or read the batch with `for await (const record of batch)`';
+  const message = `forEach() cannot wait for the promise that its callback has returned: ${advice}`;
+  return new WalrusError('INVALID_CONFIG', message);
 }
 
 function malformed(

@@ -156,12 +156,12 @@ export class Consumer<Value = Buffer, Key = Buffer> {
    *   UNSUPPORTED_VERSION at records that cannot be read: the positions stay before them.
    */
   batches(): AsyncGenerator<ConsumedBatch<Value, Key>, void, undefined> {
-    return this.#reading.batches();
+    return this.#reading.loops.batches();
   }
 
   /** Returns single records. Slower than `batches`. */
   [Symbol.asyncIterator](): AsyncGenerator<ConsumedRecord<Value, Key>, void, undefined> {
-    return this.#reading.records();
+    return this.#reading.loops.records();
   }
 
   /**
@@ -265,7 +265,7 @@ export class Consumer<Value = Buffer, Key = Buffer> {
   async close(): Promise<void> {
     if (!this.#isClosed && this.#group !== null && this.#options.autoCommit !== false) {
       this.#stop();
-      this.#reading.putBacks.warnIfStuck();
+      this.#reading.putBacks.warnOfClose(this.#reading.cursors);
       // Until then, the client must wait for this consumer before it closes the connections.
       this.#closing = this.#commitDone(this.#group).finally(() => {
         this.#closing = null;

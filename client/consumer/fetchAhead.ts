@@ -141,7 +141,7 @@ export class FetchAhead {
 
   #isDue(partition: ReadPartition): boolean {
     if (partition.isBusy || partition.fetchOffset >= partition.end) return false;
-    return !this.pauses.blocks(partition) && this.#routes.isReady(partition.topic);
+    return !this.pauses.blocksFetch(partition) && this.#routes.isReady(partition.topic);
   }
 
   /** The end of the gap that starts at an offset, or else that offset. */

@@ -11,8 +11,9 @@ export interface PartitionSelector {
 export class Pauses {
   /** By topic. A partition's own entry takes precedence. */
   readonly #topics = new Map<string, { isPaused: boolean; partitions: Map<number, boolean> }>();
-  /** How many calls of `onAssigned` each partition waits for. */
+  /** How many things each partition waits for, such as calls of `onAssigned`. */
   readonly #holds = new Map<string, number>();
+  readonly #deferrals = new Map<string, number>();
 
   set({ topic, partition }: PartitionSelector, isPaused: boolean): void {
     const entry = this.#topics.get(topic) ?? { isPaused: false, partitions: new Map() };
@@ -31,12 +32,26 @@ export class Pauses {
 
   /** Adds a hold (1), or releases one (-1). */
   hold(name: TopicPartition, change: 1 | -1): void {
-    const count = (this.#holds.get(keyOf(name)) ?? 0) + change;
-    if (count === 0) this.#holds.delete(keyOf(name));
-    else this.#holds.set(keyOf(name), count);
+    count(this.#holds, name, change);
   }
 
+  /** The same for a hold that lets fetches continue. */
+  defer(name: TopicPartition, change: 1 | -1): void {
+    count(this.#deferrals, name, change);
+  }
+
+  /** Whether a partition's records must not be returned. */
   blocks(name: TopicPartition): boolean {
+    return this.blocksFetch(name) || (this.#deferrals.size > 0 && this.#deferrals.has(keyOf(name)));
+  }
+
+  blocksFetch(name: TopicPartition): boolean {
     return this.isPaused(name) || (this.#holds.size > 0 && this.#holds.has(keyOf(name)));
   }
+}
+
+function count(counts: Map<string, number>, name: TopicPartition, change: number): void {
+  const sum = (counts.get(keyOf(name)) ?? 0) + change;
+  if (sum === 0) counts.delete(keyOf(name));
+  else counts.set(keyOf(name), sum);
 }

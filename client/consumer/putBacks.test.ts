@@ -1,6 +1,6 @@
 /** When a record counts as done, for every kind of reader and loop, against real nodes. */
 import { beforeAll, beforeEach, describe, expect, test } from '@jest/globals';
-import type { Client } from '../index.ts';
+import { type Client, json } from '../index.ts';
 import { OPENS, type Reader, committed } from '../testing/groupReaders.ts';
 import { SmallCluster, take } from '../testing/smallCluster.ts';
 
@@ -92,6 +92,18 @@ describe.each(OPENS)('%s', (_, open) => {
       expect(await committed(client, topic)).toBe(putBack);
     });
 
+    scenario('backs off from a record that keeps failing, and reads others', async (client) => {
+      const topic = await node.topic(client, VALUES, ['x']);
+      const reader = await open(client, topic);
+      const endMs = node.nowMs + 5000;
+      let attemptCount = 0;
+      for (; node.nowMs < endMs && attemptCount < 100; attemptCount += 1)
+        await expect(loop(reader, failAtTwo)).rejects.toBe(FAILURE);
+      expect(attemptCount).toBeGreaterThanOrEqual(8);
+      expect(attemptCount).toBeLessThanOrEqual(9);
+      expect(reader.positions.map(({ offset }) => offset)).toEqual([putBack, 1]);
+    });
+
     scenario('warns once if its loops keep ending at one record', async (client) => {
       const topic = await node.topic(client, VALUES);
       const reader = await open(client, topic);
@@ -114,8 +126,9 @@ describe.each(OPENS)('%s', (_, open) => {
       break;
     }
     expect(await take(reader, 1)).toEqual(['c']);
+    await reader.commit([{ topic, partition: 0, offset: 3 }]);
     await reader.close();
-    expect([await committed(client, topic), node.warnings]).toEqual([2, []]);
+    expect([await committed(client, topic), node.warnings]).toEqual([3, []]);
   });
 
   scenario('can commit a part of a batch after a break, by its offset', async (client) => {
@@ -128,21 +141,114 @@ describe.each(OPENS)('%s', (_, open) => {
     expect(await committed(client, topic)).toBe(3);
   });
 
-  scenario(
-    'warns if a commit, or a run that finished nothing, leaves a record out',
-    async (client) => {
-      const topic = await node.topic(client, VALUES);
-      const stuck = await open(client, topic);
-      await take(stuck, 1);
-      await stuck.close();
-      const late = await open(client, topic);
-      await take(late, 2);
-      await late.commit();
-      expect(node.warnings).toEqual(
-        [0, 1].map((at) => expect.stringContaining(`offset ${at} of ${topic}/0 and put it back`)),
+  scenario('does not warn of the rest of a batch whose first part it commits', async (client) => {
+    const topic = await node.topic(client, VALUES);
+    const reader = await open(client, topic);
+    for await (const { partition } of reader.batches()) {
+      await reader.commit([{ topic, partition, offset: 3 }]);
+      break;
+    }
+    await reader.close();
+    expect([await committed(client, topic), node.warnings]).toEqual([3, []]);
+  });
+
+  scenario('warns if a commit or close() leaves out a record that was put back', async (client) => {
+    const topic = await node.topic(client, VALUES);
+    const stuck = await open(client, topic);
+    await take(stuck, 1);
+    await stuck.close();
+    const late = await open(client, topic);
+    await take(late, 2);
+    await late.commit();
+    await late.close();
+    expect(node.warnings).toEqual(
+      [0, 1, 1].map((at) => expect.stringContaining(`offset ${at} of ${topic}/0 and put it back`)),
+    );
+  });
+
+  scenario('warns if close() leaves out a record that a loop still holds', async (client) => {
+    const topic = await node.topic(client, VALUES);
+    const reader = await open(client, topic);
+    await reader[Symbol.asyncIterator]().next();
+    await reader.close();
+    expect(node.warnings).toEqual([expect.stringContaining(`offset 0 of ${topic}/0 is not done`)]);
+  });
+
+  scenario('rejects a next() while another is pending, and loses no record', async (client) => {
+    const topic = await node.topic(client, []);
+    const reader = await open(client, topic);
+    const records = reader[Symbol.asyncIterator]();
+    await Promise.race([records.next(), node.sleep(200)]);
+    const second = records.next().catch((error: unknown) => error);
+    await (await client.producer({ topic })).deliver({ value: 'x' });
+    await reader.commit();
+    expect(await committed(client, topic)).toBe(0);
+    expect(await second).toMatchObject({ code: 'INVALID_CONFIG' });
+    await expect(records.next()).rejects.toThrow('while an earlier call is pending');
+    expect(await take(reader, 1)).toEqual(['x']);
+  });
+
+  scenario('puts back the record of a next() that another has overlapped', async (client) => {
+    const topic = await node.topic(client, VALUES);
+    const reader = await open(client, topic);
+    const records = reader[Symbol.asyncIterator]();
+    await records.next();
+    await expect(Promise.all([records.next(), records.next()])).rejects.toThrow('is pending');
+    await reader.commit();
+    expect(await committed(client, topic)).toBe(1);
+    expect(await take(reader, 3)).toEqual(['b', 'c', 'd']);
+  });
+
+  scenario('serves a poll that awaits the same next() again after a timeout', async (client) => {
+    const topic = await node.topic(client, []);
+    const records = (await open(client, topic))[Symbol.asyncIterator]();
+    const producer = await client.producer({ topic });
+    for (const offset of [0, 1]) {
+      const next = records.next();
+      expect(await Promise.race([next, node.sleep(200)])).toBeUndefined();
+      await producer.deliver({ value: 'x' });
+      expect((await next).value).toMatchObject({ offset });
+    }
+  });
+
+  scenario('rejects a forEach() callback that returns a promise', async (client) => {
+    const topic = await node.topic(client, VALUES);
+    const reader = await open(client, topic);
+    const visit = (): unknown => node.sleep(10);
+    const loop = async (): Promise<void> => {
+      for await (const batch of reader.batches()) {
+        reader.stop();
+        batch.forEach(visit);
+      }
+    };
+    await expect(loop()).rejects.toThrow('forEach() cannot wait');
+    await reader.close();
+    expect(await committed(client, topic)).toBe(0);
+  });
+
+  scenario('accepts a forEach() callback that returns the promise of a send', async (client) => {
+    const topic = await node.topic(client, VALUES);
+    const output = await node.topic(client, []);
+    const reader = await open(client, topic);
+    const producer = await client.producer({
+      topic: output,
+      batchBytes: 1024,
+      maxBufferedBytes: 2048,
+    });
+    const results: unknown[] = [];
+    for await (const batch of reader.batches()) {
+      batch.forEach(
+        (): unknown => (results[results.length] = producer.sendValue('x'.repeat(1000))),
       );
-    },
-  );
+      await client.transaction((tx) =>
+        batch.forEach((): unknown => tx.send(output, { value: 'tx' })),
+      );
+      reader.stop();
+    }
+    await reader.close();
+    expect(results.at(-1)).toBeInstanceOf(Promise);
+    expect(await take(await client.consumer({ topic: output, until: 'latest' }))).toHaveLength(8);
+  });
 
   scenario('takes the record of an abandoned loop back, and ends that loop', async (client) => {
     const topic = await node.topic(client, VALUES);
@@ -210,7 +316,10 @@ describe('client.close()', () => {
     for await (const { offset } of await own.subscribe({ topics: [topic], group: topic }))
       if (offset === 1) await own.close();
     expect(await committed(client, topic)).toBe(1);
-    expect(node.warnings).toEqual([expect.stringContaining('call stop() instead')]);
+    expect(node.warnings).toEqual([
+      expect.stringContaining('call stop() instead'),
+      expect.stringContaining('offset 1'),
+    ]);
   });
 
   scenario('waits for a record no longer than its timeout', async (client) => {
@@ -220,5 +329,47 @@ describe('client.close()', () => {
     const startMs = node.nowMs;
     await expect(own.close({ timeoutMs: 1000 })).rejects.toMatchObject({ code: 'TIMED_OUT' });
     expect(node.nowMs - startMs).toBeLessThan(5000);
+  });
+});
+
+describe('a retry', () => {
+  scenario('gets its record from the batch that it has, without a fetch', async (client) => {
+    const topic = await node.topic(client, VALUES);
+    const consumer = await client.consumer({ topic });
+    await take(consumer, 1);
+    await client.admin.deleteRecords(topic, 0, VALUES.length);
+    await (await client.producer({ topic })).deliver({ value: 'fetched' });
+    for (let run = 0; run < 8; run += 1) expect(await take(consumer, 1)).toEqual(['a']);
+  });
+
+  scenario('is not delayed after progress, a commit or a seek', async (client) => {
+    const topic = await node.topic(client, VALUES);
+    const consumer = await client.consumer({ topic, group: topic });
+    const fail = async (): Promise<void> => {
+      for (let run = 0; run < 8; run += 1) await take(consumer, 1);
+    };
+    const timeOf = async (count: number): Promise<number> => {
+      const startMs = node.nowMs;
+      await take(consumer, count);
+      return node.nowMs - startMs;
+    };
+    await fail();
+    await consumer.commit([{ partition: 0, offset: 1 }]);
+    expect([await timeOf(2), await timeOf(2)]).toEqual([0, 0]);
+    await fail();
+    await consumer.seek(0);
+    expect(await timeOf(1)).toBeLessThan(100);
+  });
+
+  scenario('backs off from a malformed record, and from aborting transactions', async (client) => {
+    const topic = await node.topic(client, VALUES);
+    const malformed = await client.consumer({ topic, valueDeserializer: json() });
+    const consumer = await client.consumer({ topic, group: topic, autoCommit: false });
+    const abort = (): Promise<unknown> => take(consumer, 2).then(() => Promise.reject(FAILURE));
+    for (const attempt of [() => take(malformed), () => client.transaction(abort, { consumer })]) {
+      const startMs = node.nowMs;
+      for (let run = 0; run < 8; run += 1) await expect(attempt()).rejects.toThrow();
+      expect(node.nowMs - startMs).toBeGreaterThan(3000);
+    }
   });
 });

@@ -40,6 +40,7 @@ export async function seek(
   reading.ahead.throwIfFailed();
   const moves = found.map(({ name, start }) => ({ cursor: cursorOf(reading, name), start }));
   reading.move(moves);
+  for (const name of names) reading.delays.forget(name);
 }
 
 function cursorOf(reading: Reading, name: TopicPartition): Cursor {

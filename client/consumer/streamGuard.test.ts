@@ -72,6 +72,29 @@ describe.each(OPENS)('%s', (_, open) => {
     })(),
   );
 
+  test.each([
+    ['the tenth record', [10]],
+    ['a record after thousands, which arrive over time', [900, 900, 900]],
+  ])('rejects a stream behind a generator that awaits, and passes only %s', (__, counts) =>
+    node.program(async (client) => {
+      const topic = await node.topic(client, []);
+      const reader = await open(client, topic);
+      const wanted = counts.reduce((sum, count) => sum + count) - 1;
+      async function* filtered(): Records {
+        for await (const record of afterPause(reader)) if (record.offset === wanted) yield record;
+      }
+      const failing = pipeline(filtered, failingSink()).catch((error: unknown) => error);
+      const producer = await client.producer({ topic });
+      for (const count of counts) {
+        await producer.sendValues(Array<string>(count).fill('a'));
+        await node.sleep(2000);
+      }
+      await reader.close();
+      expect(await committed(client, topic)).toBe(wanted);
+      expect(await failing).toMatchObject({ code: 'INVALID_CONFIG' });
+    })(),
+  );
+
   test(
     'continues in a loop after it has rejected a stream',
     node.program(async (client) => {

@@ -151,12 +151,12 @@ export class Subscription<Value = Buffer, Key = Buffer> {
    *   UNSUPPORTED_VERSION at records that cannot be read: the positions stay before them.
    */
   batches(): AsyncGenerator<ConsumedBatch<Value, Key>, void, undefined> {
-    return this.#reading.batches();
+    return this.#reading.loops.batches();
   }
 
   /** Returns single records. Slower than `batches`. */
   [Symbol.asyncIterator](): AsyncGenerator<ConsumedRecord<Value, Key>, void, undefined> {
-    return this.#reading.records();
+    return this.#reading.loops.records();
   }
 
   /**

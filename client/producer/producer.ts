@@ -27,6 +27,7 @@ import {
 import type { ProducerRecord } from './producerRecord.ts';
 import { deliveryTimeoutMsOf } from './producerOptions.ts';
 import { SerializationQueue } from './serializationQueue.ts';
+import { asSendResult } from './sendResults.ts';
 import { WatchedPromise } from './watchedPromise.ts';
 import { awaitRecord, awaitValue, awaitValues, withoutPending } from './pendingData.ts';
 import { Pending, isPending } from '../serializers.ts';
@@ -317,7 +318,7 @@ export class Producer<Value = Data, Key = Data> {
   }
 
   #backpressure(): Promise<undefined> | undefined {
-    return this.#accumulator.isFull ? this.#untilDrained() : undefined;
+    return this.#accumulator.isFull ? asSendResult(this.#untilDrained()) : undefined;
   }
 
   async #untilDrained(): Promise<undefined> {

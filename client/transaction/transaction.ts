@@ -7,6 +7,7 @@ import type { SenderTransaction } from '../producer/partitionSender.ts';
 import { notSerialized } from '../producer/pendingData.ts';
 import type { Producer } from '../producer/producer.ts';
 import { type ProducerRecord, serializedRecord } from '../producer/producerRecord.ts';
+import { asSendResult } from '../producer/sendResults.ts';
 import type { Compression } from '../../protocol/recordBatch.ts';
 import { type Data, SERIALIZER, type Serializers } from '../serializers.ts';
 
@@ -66,7 +67,7 @@ export class TransactionWrites implements SenderTransaction {
       })
       .finally(() => this.#sending.delete(watched));
     this.#sending.add(watched);
-    return sent;
+    return asSendResult(sent);
   }
 
   async #send(topic: string, record: AnyRecord, serializers?: AnySerializers): Promise<void> {

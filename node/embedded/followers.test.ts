@@ -77,3 +77,14 @@ test('consume() does not commit the list of a handler that returns at its signal
   await world.settle(consuming);
   expect(cursor.committedOffset).toBe(0);
 });
+
+test('a next() while another is pending is rejected, and the position passes no record', async () => {
+  const world = new EmbeddedWorld();
+  const topic = world.open().topic('t');
+  const cursor = topic.cursor('c');
+  const records = cursor.follow();
+  const abandoned = records.next();
+  await expect(records.next()).rejects.toMatchObject({ code: 'INVALID_CONFIG' });
+  await world.settle(topic.append('a'));
+  expect([(await abandoned).done, cursor.position]).toEqual([true, 0]);
+});

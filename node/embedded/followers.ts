@@ -8,6 +8,7 @@
  * - A record is done when its iterator is asked for the next one, or when the program commits or
  *   seeks. An iterator that ends otherwise puts it back.
  */
+import { withExclusiveNext } from '../../base/scheduling/exclusiveNext.ts';
 import { PutBackCounter, uncommittedWarning } from '../../base/scheduling/putBackCounter.ts';
 import type { Offset } from '../../base/units.ts';
 import type { EmbeddedRecord, RecordReader } from './reader.ts';
@@ -82,7 +83,7 @@ export class Followers {
       };
     records.return = endingFirst(records.return.bind(records));
     records.throw = endingFirst(records.throw.bind(records));
-    return records;
+    return withExclusiveNext(records, () => void records.return());
   }
 
   async *#follow(state: Follower, signal: AbortSignal | undefined): Records {
