@@ -57,6 +57,12 @@ export function frameBytesOf({ maxRecordBytes: limit }: DescribedConfigs): numbe
   return Number(limit.effective ?? limit.value) + REQUEST_OVERHEAD_BYTES;
 }
 
+/** Stops a reader's handler or loop, and waits for it. @returns null if there is nothing to await. */
+function drain(reader: Reader): Promise<void> | null {
+  if (reader instanceof Subscription) return Subscription.drain(reader);
+  return reader instanceof Consumer ? Consumer.drain(reader) : null;
+}
+
 export class Client {
   readonly admin: Admin;
   readonly #context: SenderContext;
@@ -236,7 +242,7 @@ export class Client {
   }
 
   /**
-   * Waits for jobs, for the current record of each subscription and for transactions. Then flushes
+   * Waits for handlers, for the current record of each subscription and for transactions. Then flushes
    * the producers, commits the records that are done, and closes the connections. If any record
    * failed, no offsets are committed. A subscription's loop must not await it.
    * @throws {WalrusError} Why records were not stored (`details.failedRecords` is their number), or
@@ -245,9 +251,7 @@ export class Client {
   async close(options: CloseOptions = {}): Promise<void> {
     const timeoutMs = timeoutMsOf(options);
     if (this.#isOver) return;
-    // Running handlers may still need the client.
-    const hasHandlers = this.#queues.size + this.#subscriptions.length > 0;
-    this.#closing ??= hasHandlers ? this.#closeAfterHandlers() : this.#close();
+    this.#closing ??= this.#closeAfterHandlers();
     const timer = timeoutMs === Infinity ? null : this.#limitCloseTime(timeoutMs);
     await this.#closing.finally(() => timer?.cancel());
   }
@@ -276,16 +280,18 @@ export class Client {
     }
   }
 
-  get #subscriptions(): Subscription<unknown, unknown>[] {
-    return [...this.#consumers].filter((each) => each instanceof Subscription);
-  }
-
+  /** Running handlers may still need the client. */
   async #closeAfterHandlers(): Promise<void> {
     const running = this.#queues.size > 0 ? 'Jobs' : 'Handlers';
-    await untilClosed([
+    const handlers = [
       ...[...this.#queues].map((queue) => queue.close()),
-      ...this.#subscriptions.map((each) => Subscription.drain(each)),
-    ]).finally(() => this.#close());
+      ...[...this.#consumers].flatMap((reader) => drain(reader) ?? []),
+    ];
+    if (handlers.length === 0) {
+      await this.#close();
+      return;
+    }
+    await untilClosed(handlers).finally(() => this.#close());
     if (this.#overdueMs !== null)
       throw new WalrusError(
         'TIMED_OUT',

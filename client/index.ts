@@ -65,6 +65,7 @@ export type {
 } from './serializers.ts';
 export type { AbortOptions } from './abort.ts';
 export type { PartitionSelector } from './consumer/pauses.ts';
+export type { RecordHandler, RunOptions } from './consumer/runOptions.ts';
 export type { SeekTarget } from './consumer/seek.ts';
 export type { ProducerRecord } from './producer/producerRecord.ts';
 export type { TraceEvents, TraceSpans } from './tracing.ts';

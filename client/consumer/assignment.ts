@@ -25,12 +25,6 @@ import type { Cursor, NewCursor } from './cursor.ts';
 import { RebalanceListener } from './rebalanceListener.ts';
 import type { SubscriptionSettings } from './subscriptionOptions.ts';
 
-/**
- * How long a rebalance or a closing client waits for the program to finish its records. After
- * that, the next owner gets these, too.
- */
-const HAND_OVER_MS_MAX = 30_000;
-
 export class Assignment {
   readonly reading: Reading;
   readonly commits: MemberCommits;
@@ -137,11 +131,7 @@ export class Assignment {
   /** Returns no more records, and waits until the program has finished its current one. */
   async drain(): Promise<void> {
     this.stop();
-    if (await this.reading.loops.untilTurn(HAND_OVER_MS_MAX)) return;
-    this.#context.world.warn?.(
-      `The loop of group ${this.#options.group} is still busy after ${HAND_OVER_MS_MAX} ms, so its ` +
-        'record is not committed. Inside the loop, call stop() instead of awaiting client.close()',
-    );
+    await this.reading.drain();
   }
 
   /** Gives all partitions up. @throws The error of `onRevoked`, or of the commit. */
@@ -175,8 +165,8 @@ export class Assignment {
 
   release(): void {
     this.#isOver = true;
-    this.stop();
-    this.reading.loops.endWaits();
+    this.#isStopped = true;
+    this.reading.abandon();
     this.commits.stop();
     for (const unwatch of this.#unwatch.splice(0)) unwatch();
     this.#member.stop();
@@ -285,10 +275,12 @@ export class Assignment {
   async #take(share: MemberPartitions): Promise<void> {
     const wanted = new Set(share.map(keyOf));
     const leaving = this.reading.cursors.filter(({ read }) => !wanted.has(keyOf(read)));
-    const isInHand = (cursor: Cursor): boolean => this.reading.loops.isInHand(cursor);
-    const inHand = leaving.filter(isInHand);
-    const idle = leaving.filter((each) => !isInHand(each));
-    for (const cursor of leaving) this.reading.remove(cursor);
+    for (const cursor of leaving) {
+      if (this.commits.doubtful.has(cursor)) this.reading.remove(cursor);
+      else this.reading.revoke(cursor);
+    }
+    const inHand = leaving.filter((each) => this.reading.isBusyWith(each));
+    const idle = leaving.filter((each) => !this.reading.isBusyWith(each));
     for (const cursor of this.reading.cursors) this.commits.doubtful.delete(cursor);
     if (idle.length > 0) void this.#giveAway(idle);
     if (inHand.length > 0) void this.#giveAway(inHand);
@@ -300,9 +292,8 @@ export class Assignment {
 
   async #giveAway(cursors: readonly Cursor[]): Promise<void> {
     for (const cursor of cursors) this.#leaving.add(cursor);
-    if (cursors.some((cursor) => this.reading.loops.isInHand(cursor))) {
-      await this.reading.loops.untilTurn(HAND_OVER_MS_MAX);
-    }
+    if (cursors.some((each) => this.reading.isBusyWith(each)))
+      await this.reading.untilFinished(cursors);
     await this.#revoke(cursors.filter((each) => this.#leaving.has(each)));
     // If that fails, the other member begins at the position before.
     if (this.#isAutomatic && this.#listener.failure === null)

@@ -159,26 +159,32 @@ export class ConsumedBatch<Value = Buffer, Key = Buffer> implements FetchedBatch
   /**
    * For a consumer's own loop: the records, or promises of them. The caller keeps the position
    * before a record whose promise rejects.
+   * @param visit - Gets each record as bytes first.
    */
   static recordsOrPromises<Value, Key>(
     batch: ConsumedBatch<Value, Key>,
+    visit?: (record: VisitedRecord) => void,
   ): Generator<ConsumedRecord<Value, Key> | Promise<ConsumedRecord<Value, Key>>, void, undefined> {
-    return batch.#deserialize((record) =>
-      awaited(record).catch((cause: unknown) => {
-        throw malformed(record, cause);
-      }),
+    return batch.#deserialize(
+      (record) =>
+        awaited(record).catch((cause: unknown) => {
+          throw malformed(record, cause);
+        }),
+      visit,
     );
   }
 
   /** @param onPending - Returns what to yield for a record whose key or value is `Pending`. */
   *#deserialize<Later>(
     onPending: (record: ConsumedRecord<Value, Key>) => Later,
+    visit?: (record: VisitedRecord) => void,
   ): Generator<ConsumedRecord<Value, Key> | Later, void, undefined> {
     const { topic, partition } = this;
     const { keyDeserializer, valueDeserializer } = this.#reader.deserializers ?? {};
     const isTyped = (keyDeserializer ?? valueDeserializer) !== undefined;
     const records = this.#open(this.#records);
     while (this.#next(records)) {
+      visit?.(records);
       const { offset, timestampMs } = records;
       const headers = records.headersCount === 0 ? NO_HEADERS : records.headers();
       const key = this.#decode(records.key(), keyDeserializer, offset) as Key;

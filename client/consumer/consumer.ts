@@ -23,6 +23,8 @@ import { Reading } from './reading.ts';
 import type { ReadPartition } from './readPartition.ts';
 import type { StartPosition } from './startPosition.ts';
 import type { PartitionSelector } from './pauses.ts';
+import { commitRegularly } from './regularCommits.ts';
+import { type RecordHandler, type RunOptions, runSettingsOf } from './runOptions.ts';
 import { seek } from './seek.ts';
 import type { SeekTarget } from './seek.ts';
 import { onAbort } from '../abort.ts';
@@ -150,6 +152,32 @@ export class Consumer<Value = Buffer, Key = Buffer> {
   }
 
   /**
+   * Calls a handler for each record, until `until`, `stop` or `close`. Records with the same key run one
+   * at a time and in order. If the handler throws, its record is retried with a backoff, without a
+   * limit. Commits cover only the records before the first unfinished one.
+   * @throws {WalrusError} As `batches`; MALFORMED if a deserializer throws.
+   */
+  async run(handler: RecordHandler<Value, Key>, options: RunOptions = {}): Promise<void> {
+    const running = this.#reading.run(runSettingsOf(handler, options));
+    const stopCommits = this.#commitRegularly();
+    await running.finally(stopCommits);
+  }
+
+  /** @returns the function that stops it. */
+  #commitRegularly(): (() => void) | undefined {
+    const group = this.#group;
+    if (group === null || this.#options.autoCommit === false) return undefined;
+    const saved = new Map<number, Offset>();
+    return commitRegularly(this.#context.world.clock, this.#reading, async () => {
+      const changed = this.#doneOffsets(this.#reading.cursors).filter(
+        ({ partition, offset }) => saved.get(partition) !== offset,
+      );
+      if (changed.length > 0) await this.#store(group, changed);
+      for (const { partition, offset } of changed) saved.set(partition, offset);
+    });
+  }
+
+  /**
    * Returns whole batches, in order within each partition, until `until`, `stop` or `close`. A
    * batch is done once the loop asks for the next one. A loop that ends otherwise puts it back.
    * @throws {WalrusError} OFFSET_OUT_OF_RANGE, TOPIC_NOT_FOUND; CORRUPT_BATCH or
@@ -167,7 +195,8 @@ export class Consumer<Value = Buffer, Key = Buffer> {
   /**
    * Commits offsets, by default the positions: inside a loop, they are past its current record. The
    * group's last commit wins, and offsets may move backward. It first waits for the records that
-   * the client's producers have buffered.
+   * the client's producers have buffered. During `run`, it takes no offsets, and commits what has
+   * finished.
    * @param positions - The next record to read of each partition.
    * @throws {WalrusError} INVALID_CONFIG without a group; the failure of a sent record.
    */
@@ -178,7 +207,13 @@ export class Consumer<Value = Buffer, Key = Buffer> {
     const reading = this.#reading;
     if (positions !== undefined) checkArgument('The argument of commit()', positions, POSITIONS);
     reading.beginCommit(positions !== undefined);
-    const commits = (positions ?? this.positions).map(({ partition, offset }) => ({
+    const offsets =
+      positions ??
+      reading.cursors.map((each) => ({
+        partition: each.read.partition,
+        offset: reading.offsetToCommit(each),
+      }));
+    const commits = offsets.map(({ partition, offset }) => ({
       partition,
       offset: toOffset(offset),
       cursor: reading.cursorOf({ topic: this.#options.topic, partition }),
@@ -194,18 +229,22 @@ export class Consumer<Value = Buffer, Key = Buffer> {
   async #commitDone(group: CommittedOffsets): Promise<void> {
     const { barrier, cursors } = this.#reading;
     await barrier.advanceBeforeLeaving(cursors);
-    const commits = cursors.map((cursor) => ({
+    await this.#store(group, this.#doneOffsets(cursors));
+  }
+
+  #doneOffsets(cursors: readonly Cursor[]): (PartitionPosition & { readonly cursor: Cursor })[] {
+    return cursors.map((cursor) => ({
       partition: cursor.read.partition,
       offset: Math.max(committableOffset(cursor), cursor.settled) as Offset,
       cursor,
     }));
-    await this.#store(group, commits);
   }
 
   async #store(
     group: CommittedOffsets,
     commits: readonly (PartitionPosition & { readonly cursor: Cursor | undefined })[],
   ): Promise<void> {
+    const stored = commits.map((each) => ({ ...each, safe: each.cursor?.safe }));
     await this.#checkEnds(commits);
     await group.commit(
       commits.map(({ partition, offset, cursor }) => ({
@@ -214,13 +253,16 @@ export class Consumer<Value = Buffer, Key = Buffer> {
         topicId: cursor?.read.topicId,
       })),
     );
-    for (const { cursor, offset } of commits) if (cursor !== undefined) cursor.settled = offset;
+    // A seek may have moved back meanwhile.
+    for (const { cursor, offset, safe } of stored)
+      if (cursor !== undefined && cursor.safe === safe) cursor.settled = offset;
   }
 
   /** For `Client.transaction`. */
   [SOURCE](): TransactionInput {
     const group = transactionalGroupOf(this.#options);
     const reading = this.#reading;
+    reading.checkTransactional();
     const timeoutMs = this.#options.requestTimeoutMs;
     return {
       reading,
@@ -256,13 +298,19 @@ export class Consumer<Value = Buffer, Key = Buffer> {
     }
   }
 
-  /** Ends the loop when it asks for the next record. Then call `close`. */
+  /** Ends `run` after its running records, or the loop at its next request. Then call `close`. */
   stop(): void {
     this.#reading.stop();
   }
 
-  /** Commits the records that are done if there is a group, then closes. */
+  /** For `Client.close`. Stops `run`, and waits for it. @returns null without one. */
+  static drain(consumer: Consumer<unknown, unknown>): Promise<void> | null {
+    return consumer.#reading.isRunning ? consumer.#reading.drain() : null;
+  }
+
+  /** Waits for `run`, commits the records that are done if there is a group, then closes. */
   async close(): Promise<void> {
+    if (this.#reading.isRunning) await this.#reading.drain();
     if (!this.#isClosed && this.#group !== null && this.#options.autoCommit !== false) {
       this.#stop();
       this.#reading.putBacks.warnOfClose(this.#reading.cursors);
@@ -291,7 +339,7 @@ export class Consumer<Value = Buffer, Key = Buffer> {
     this.#isClosed = true;
     this.#unwatch();
     this.#unlisten();
-    this.#reading.stop();
+    this.#reading.abandon();
   }
 
   async #findPositions(): Promise<void> {

@@ -6,6 +6,7 @@
  * exception. Only one loop reads at a time, and a new one ends the one before.
  */
 import { assert, assertDefined } from '../../base/assert.ts';
+import { WalrusError } from '../../base/errors.ts';
 import { withExclusiveNext } from '../../base/scheduling/exclusiveNext.ts';
 import type { Offset } from '../../base/units.ts';
 import type { TopicPartition } from '../../protocol/client/fetchPositions.ts';
@@ -14,7 +15,7 @@ import type { Deserializers } from '../serializers.ts';
 import type { ClientWorld } from '../world.ts';
 import type { CommitBarrier } from './commitBarrier.ts';
 import { ConsumedBatch } from './consumedBatch.ts';
-import type { ConsumedRecord, FetchedBatch } from './consumedBatch.ts';
+import type { ConsumedRecord, FetchedBatch, VisitedRecord } from './consumedBatch.ts';
 import type { SkippedRecords } from './consumerOptions.ts';
 import type { Cursor } from './cursor.ts';
 import type { FetchAhead, Fetched } from './fetchAhead.ts';
@@ -46,6 +47,15 @@ export interface LoopSource {
   repeatUnsafe(): void;
 }
 
+/** Takes records from a loop, and says itself when they are finished. */
+export interface RecordSink {
+  /** Shows the bytes of the record that `add` gets next. */
+  visit(record: VisitedRecord): void;
+  /** Called as the position passes the record, so that nothing can come in between. */
+  add(cursor: Cursor, record: ConsumedRecord<unknown, unknown>): void;
+  firstUnfinished(cursor: Cursor): Offset | undefined;
+}
+
 type Items<Item> = AsyncGenerator<Item, void, undefined>;
 
 /** The last batch that a loop has taken, and what it was read as part of. */
@@ -70,6 +80,8 @@ interface RecordSource<Value, Key> {
 }
 
 export class Loops {
+  /** Set during `run()`. Only `feed` reads then. */
+  sink: RecordSink | null = null;
   readonly #world: ClientWorld;
   readonly #source: LoopSource;
   readonly #options: LoopSettings;
@@ -107,7 +119,7 @@ export class Loops {
   }
 
   /** Whether the program is busy with records of a partition. */
-  isInHand(cursor: Cursor): boolean {
+  isBusyWith(cursor: Cursor): boolean {
     return this.#isInLoop && this.#hand?.cursor === cursor;
   }
 
@@ -141,10 +153,20 @@ export class Loops {
     return this.#open((begin) => this.#records<Value, Key>(begin));
   }
 
+  /** Passes one record to the sink for each request. */
+  feed(): Items<unknown> {
+    return this.#records(() => this.#beginLoop());
+  }
+
   /** @param generate - Calls `begin` at its first request, which returns the loop's number. */
   #open<Item>(generate: (begin: () => number) => Items<Item>): Items<Item> {
     let loop: number | null = null;
-    const items = generate(() => (loop = this.#beginLoop()));
+    const items = generate(() => {
+      if (this.sink !== null)
+        throw new WalrusError('INVALID_CONFIG', 'Cannot loop over a consumer during its run()');
+      this.#streamGuard.beginLoop();
+      return (loop = this.#beginLoop());
+    });
     return withExclusiveNext(items, () => {
       if (loop !== this.#loop) return;
       this.#endLoop();
@@ -163,8 +185,7 @@ export class Loops {
         hand.cursor.position = batch.nextOffset;
         yield batch;
         if (loop !== this.#loop) return;
-        this.#streamGuard.checkRequest();
-        this.#finishCurrent(hand);
+        this.#finishCurrent(hand, batch.nextOffset);
       }
     } finally {
       if (loop === this.#loop) this.#endLoop();
@@ -186,39 +207,48 @@ export class Loops {
           continue;
         }
         hand.cursor.position = (record.offset + 1) as Offset;
+        this.sink?.add(hand.cursor, record);
         yield record;
         if (loop !== this.#loop) return;
-        this.#streamGuard.checkRequest();
-        hand.start = (record.offset + 1) as Offset;
-        this.#finishCurrent(hand);
+        this.#finishCurrent(hand, (record.offset + 1) as Offset);
       }
     } finally {
       if (loop === this.#loop) this.#endLoop();
     }
   }
 
-  #finishCurrent({ cursor }: Hand): void {
-    cursor.done = cursor.position;
-    if (!this.#isStopped) this.#source.barrier.dismiss();
+  /** The loop asks for more, after the records before an offset. */
+  #finishCurrent(hand: Hand, end: Offset): void {
+    if (this.sink === null) {
+      this.#streamGuard.checkRequest();
+      hand.cursor.done = hand.cursor.position;
+      if (!this.#isStopped) this.#source.barrier.dismiss();
+    }
+    hand.start = end;
+  }
+
+  /** Moves past offsets that have no records. */
+  #skipTo(cursor: Cursor, offset: Offset): void {
+    cursor.position = offset;
+    cursor.done = this.sink?.firstUnfinished(cursor) ?? offset;
   }
 
   #openRecords<Value, Key>(handed: Handed<Value, Key> | null): RecordSource<Value, Key> | null {
     if (handed === null) return null;
     const { batch, hand } = handed;
-    const records = ConsumedBatch.recordsOrPromises(batch);
+    const records = ConsumedBatch.recordsOrPromises(batch, this.sink?.visit.bind(this.sink));
     const pull: RecordSource<Value, Key>['pull'] = () => {
       if (this.#isInterrupted(hand)) return null;
       const { value } = records.next();
       if (value instanceof Promise) return this.#await(value, hand);
       // Compaction may have removed the last records.
-      if (value === undefined) hand.cursor.done = hand.cursor.position = batch.nextOffset;
+      if (value === undefined) this.#skipTo(hand.cursor, batch.nextOffset);
       return value ?? null;
     };
     return { hand, pull };
   }
 
   #beginLoop(): number {
-    this.#streamGuard.beginLoop();
     this.#endLoop();
     this.#source.repeatUnsafe();
     return this.#loop;
@@ -346,7 +376,7 @@ export class Loops {
   #pass(missing: Exclude<Fetched, FetchedBatch>, cursor: Cursor): void {
     if (!this.#source.ahead.isCurrent(missing)) return; // `onSkipped` may seek
     if (cursor.settled === cursor.position) cursor.settled = missing.to;
-    cursor.done = cursor.position = missing.to;
+    this.#skipTo(cursor, missing.to);
     this.#options.onPassed?.();
   }
 
@@ -376,7 +406,7 @@ export class Loops {
       },
     });
     if (batch.firstOffset >= batch.nextOffset) {
-      cursor.done = cursor.position = batch.nextOffset;
+      this.#skipTo(cursor, batch.nextOffset);
       return null;
     }
     this.#hand = hand;

@@ -1,6 +1,5 @@
 /** Commits the offsets of a group member, one request at a time. */
 import { sleep } from '../../base/system/clock.ts';
-import type { Timer } from '../../base/system/clock.ts';
 import { WalrusError, isWalrusError } from '../../base/errors.ts';
 import type { Offset } from '../../base/units.ts';
 import { backOffMs } from '../world.ts';
@@ -9,9 +8,9 @@ import { committableOffset } from './commitBarrier.ts';
 import type { GroupMember } from './groupMember.ts';
 import type { Cursor } from './cursor.ts';
 import type { Reading } from './reading.ts';
+import { commitRegularly } from './regularCommits.ts';
 import type { SubscriptionSettings } from './subscriptionOptions.ts';
 
-const AUTO_COMMIT_INTERVAL_MS = 1000;
 /** How many offsets one request commits. */
 const SAVED_COUNT_MAX = 5000;
 
@@ -25,7 +24,7 @@ export class MemberCommits {
   readonly #options: SubscriptionSettings;
   /** Resolves when the last commit has ended: an older one must not follow a newer one. */
   #saves: Promise<unknown> = Promise.resolve();
-  #timer: Timer | null = null;
+  #stopRegular: (() => void) | null = null;
   #isOver = false;
 
   constructor(world: ClientWorld, member: GroupMember, options: SubscriptionSettings) {
@@ -41,23 +40,14 @@ export class MemberCommits {
 
   /** The same at intervals, until `stop`. */
   commitRegularly(reading: Reading): void {
-    this.#timer = this.#world.clock.setTimer(AUTO_COMMIT_INTERVAL_MS, () => {
-      reading.barrier
-        .advanceOrWarn(reading.cursors)
-        .then(() => this.#isOver || this.#save(reading.cursors))
-        .catch((error: unknown) => {
-          if (!isWalrusError(error)) throw error;
-          if (!error.retriable) reading.ahead.fail(error);
-        })
-        .finally(() => {
-          if (!this.#isOver) this.commitRegularly(reading);
-        });
-    });
+    if (this.#isOver) return;
+    const save = (): Promise<boolean> => this.#save(reading.cursors);
+    this.#stopRegular = commitRegularly(this.#world.clock, reading, save);
   }
 
   stop(): void {
     this.#isOver = true;
-    this.#timer?.cancel();
+    this.#stopRegular?.();
   }
 
   /**

@@ -4,6 +4,7 @@
  */
 import { assert } from '../../base/assert.ts';
 import { WalrusError } from '../../base/errors.ts';
+import { within } from '../../base/scheduling/within.ts';
 import type { Offset } from '../../base/units.ts';
 import type { TopicPartition } from '../../protocol/client/fetchPositions.ts';
 import type { AbortOptions } from '../abort.ts';
@@ -18,6 +19,15 @@ import { PutBacks } from './putBacks.ts';
 import { keyOf, nameOf, readPartition } from './readPartition.ts';
 import type { ReadPartition } from './readPartition.ts';
 import { RetryDelays } from './retryDelays.ts';
+import { Run } from './run.ts';
+import type { RunSettings } from './runOptions.ts';
+
+/**
+ * How long a rebalance or a closing reader waits for the program to finish its records. After that,
+ * the next owner gets these, too.
+ */
+const HAND_OVER_MS_MAX = 30_000;
+const UNFINISHED = 'that could commit records which are still running';
 
 export interface ReadingSettings extends FetchSettings, LoopSettings, AbortOptions {
   readonly autoCommit?: boolean;
@@ -39,6 +49,9 @@ export class Reading {
   readonly loops: Loops;
   /** Transactions commit the offsets, so only they may cause records to be repeated. */
   #isTransactional = false;
+  #run: Run | null = null;
+  /** Resolves when the last `run` has ended. */
+  #runEnded: Promise<unknown> = Promise.resolve();
 
   constructor(context: SenderContext, options: ReadingSettings) {
     this.#context = context;
@@ -73,12 +86,15 @@ export class Reading {
 
   setPaused(selectors: readonly PartitionSelector[], isPaused: boolean): void {
     for (const selector of selectors) this.ahead.pauses.set(selector, isPaused);
-    if (!isPaused) this.ahead.fetchNow();
+    if (isPaused) return;
+    this.#run?.resume();
+    this.ahead.fetchNow();
   }
 
   /** Continues at other offsets. */
   move(moves: readonly { cursor: Cursor; start: Offset }[]): void {
     for (const { cursor, start } of moves) {
+      this.#run?.cancel(cursor);
       // Records that were returned before a forward seek still need a commit.
       if (cursor.settled === cursor.position || start < cursor.settled) cursor.settled = start;
       // After a failed send, a seek says where to continue.
@@ -120,7 +136,18 @@ export class Reading {
   }
 
   /** Returns nothing more of a partition. */
-  remove({ read }: Cursor): void {
+  remove(cursor: Cursor): void {
+    this.#run?.cancel(cursor);
+    this.#forget(cursor);
+  }
+
+  /** The same, but what the program has got may still finish (`untilFinished`). */
+  revoke(cursor: Cursor): void {
+    this.#forget(cursor);
+    this.#run?.wrapUp(cursor);
+  }
+
+  #forget({ read }: Cursor): void {
     this.#cursors.delete(keyOf(read));
     this.#partitions.splice(this.#partitions.indexOf(read), 1);
     this.ahead.drop(read);
@@ -193,6 +220,7 @@ export class Reading {
     this.ahead.stop();
     this.loops.stop();
     this.delays.stop();
+    this.#run?.stop();
   }
 
   /** Returns nothing more: the loop throws this error. */
@@ -202,19 +230,86 @@ export class Reading {
     this.ahead.fail(error);
   }
 
+  get isRunning(): boolean {
+    return this.#run !== null;
+  }
+
+  /** @throws {WalrusError} INVALID_CONFIG during `run`, which decides itself what is finished. */
+  checkTransactional(): void {
+    this.#checkNotRunning('pass a consumer to a transaction', UNFINISHED);
+  }
+
+  #checkNotRunning(action: string, reason: string): void {
+    if (this.#run === null) return;
+    throw new WalrusError('INVALID_CONFIG', `Cannot ${action} during run(): ${reason}`);
+  }
+
+  /** Calls a handler for each record. It takes over from a loop, as a new loop does. */
+  async run(settings: RunSettings): Promise<void> {
+    this.#checkNotRunning('call run() again', 'a consumer has one handler at a time');
+    const { maxBufferedBytes } = this.#options;
+    const run = new Run(this.#context.world, this, { ...settings, maxBufferedBytes });
+    this.loops.sink = this.#run = run;
+    const running = run.execute().finally(() => (this.loops.sink = this.#run = null));
+    this.#runEnded = Promise.allSettled([running]);
+    await running;
+  }
+
+  /** Whether the program is busy with records of a partition. */
+  isBusyWith(cursor: Cursor): boolean {
+    return (this.#run ?? this.loops).isBusyWith(cursor);
+  }
+
+  /** Waits, for a limited time, until the program has finished its records of revoked partitions. */
+  async untilFinished(cursors: readonly Cursor[]): Promise<void> {
+    if (this.#run !== null) await this.#run.untilWrappedUp(cursors, HAND_OVER_MS_MAX);
+    else await this.loops.untilTurn(HAND_OVER_MS_MAX);
+  }
+
+  /** Stops, and waits for a limited time until the program has finished what it has got. */
+  async drain(): Promise<void> {
+    this.stop();
+    const { clock, warn } = this.#context.world;
+    const what = this.#run === null ? 'loop' : 'handler';
+    const isInTime = await (this.#run === null
+      ? this.loops.untilTurn(HAND_OVER_MS_MAX)
+      : within(clock, HAND_OVER_MS_MAX, this.#runEnded));
+    if (isInTime) return;
+    warn?.(
+      `A consumer's ${what} is still busy after ${HAND_OVER_MS_MAX} ms, so its record is not ` +
+        `committed. Inside the ${what}, call stop() instead of awaiting close()`,
+    );
+    this.#run?.abandon();
+    await this.#runEnded;
+  }
+
+  /** Stops, and ends `run` and all waits for the program. */
+  abandon(): void {
+    this.#run?.abandon();
+    this.stop();
+    this.loops.endWaits();
+  }
+
+  /** The offset that `commit()` stores by default. It covers a loop's current record. */
+  offsetToCommit(cursor: Cursor): Offset {
+    return this.#run?.firstUnfinished(cursor) ?? cursor.position;
+  }
+
   /**
    * Prepares for the program's `commit()`. Inside a loop or with offsets, that dismisses failed
    * sends, which a `finally` after the loop must not.
    */
   beginCommit(hasOffsets: boolean): void {
-    if (!hasOffsets) this.putBacks.warnOfCommit();
-    if (hasOffsets || this.loops.isInLoop) this.barrier.dismiss();
+    if (hasOffsets) this.#checkNotRunning('pass offsets to commit()', UNFINISHED);
+    else this.putBacks.warnOfCommit();
+    if (hasOffsets || (this.loops.isInLoop && this.#run === null)) this.barrier.dismiss();
   }
 
   /** Returns the records again that a failed send may stem from. */
   repeatUnsafe(): void {
     if (this.barrier.reported === null || this.#isTransactional) return;
     for (const cursor of this.#options.leaving ?? []) {
+      this.#run?.cancel(cursor);
       cursor.position = cursor.done = committableOffset(cursor);
       cursor.safe = { offset: cursor.done };
     }

@@ -18,6 +18,7 @@ import { nameOf } from './readPartition.ts';
 import type { Cursor } from './cursor.ts';
 import type { Reading } from './reading.ts';
 import type { RebalanceCallbacks } from './rebalanceListener.ts';
+import { type RecordHandler, type RunOptions, runSettingsOf } from './runOptions.ts';
 import { seek } from './seek.ts';
 import type { SeekTarget } from './seek.ts';
 import { settingsOf } from './subscriptionOptions.ts';
@@ -145,6 +146,16 @@ export class Subscription<Value = Buffer, Key = Buffer> {
   }
 
   /**
+   * Calls a handler for each record, until `stop` or `close`. Records with the same key run one
+   * at a time and in order. If the handler throws, its record is retried with a backoff, without a
+   * limit. Commits cover only the records before the first unfinished one.
+   * @throws {WalrusError} As `batches`; MALFORMED if a deserializer throws.
+   */
+  async run(handler: RecordHandler<Value, Key>, options: RunOptions = {}): Promise<void> {
+    await this.#reading.run(runSettingsOf(handler, options));
+  }
+
+  /**
    * Returns whole batches, in order within each partition, until `close`. A batch is done once
    * the loop asks for the next one. A loop that ends otherwise puts it back.
    * @throws {WalrusError} OFFSET_OUT_OF_RANGE, TOPIC_NOT_FOUND; CORRUPT_BATCH or
@@ -161,6 +172,7 @@ export class Subscription<Value = Buffer, Key = Buffer> {
 
   /**
    * Commits offsets now, by default the positions: inside a loop, they are past its current record.
+   * During `run`, it takes no offsets, and commits what has finished.
    * Partitions that are no longer assigned are skipped. It first waits for the records that the
    * client's producers have buffered.
    * @throws {WalrusError} OFFSET_OUT_OF_RANGE for records that were not returned yet; the failure
@@ -170,7 +182,10 @@ export class Subscription<Value = Buffer, Key = Buffer> {
     if (positions !== undefined) checkArgument('The argument of commit()', positions, POSITIONS);
     this.#reading.beginCommit(positions !== undefined);
     const cursors = this.#assignment.owned;
-    for (const { topic, partition, offset } of positions ?? cursors.map(positionOf)) {
+    const offsets =
+      positions ??
+      cursors.map((each) => ({ ...nameOf(each.read), offset: this.#reading.offsetToCommit(each) }));
+    for (const { topic, partition, offset } of offsets) {
       const cursor = cursors.find(
         ({ read }) => read.topic === topic && read.partition === partition,
       );
@@ -188,10 +203,11 @@ export class Subscription<Value = Buffer, Key = Buffer> {
   /** For `Client.transaction`. */
   [SOURCE](): TransactionInput {
     transactionalGroupOf(this.#options);
+    this.#reading.checkTransactional();
     return { reading: this.#reading, stage: (claim) => this.#assignment.stage(claim) };
   }
 
-  /** Ends the loop when it asks for the next record. Then call `close`. */
+  /** Ends `run` after its running records, or the loop at its next request. Then call `close`. */
   stop(): void {
     this.#assignment.stop();
   }
@@ -201,7 +217,7 @@ export class Subscription<Value = Buffer, Key = Buffer> {
     return subscription.#assignment.drain();
   }
 
-  /** Commits the offsets of processed records, and leaves the group. */
+  /** Waits for `run`, commits the offsets of processed records, and leaves the group. */
   async close(): Promise<void> {
     // The caller may be a rebalance callback, which the first call waits for.
     if (this.#closing !== null && this.#assignment.isInCallback) return;
@@ -211,7 +227,8 @@ export class Subscription<Value = Buffer, Key = Buffer> {
   async #leave(): Promise<void> {
     this.stop();
     try {
-      await this.#assignment.leave();
+      if (this.#reading.isRunning) await this.#assignment.drain();
+      if (!this.#isOver) await this.#assignment.leave();
     } finally {
       this.abort();
     }

@@ -53,6 +53,7 @@ export interface QueueOptions<Value = Buffer, Key = Buffer>
 const CONCURRENCY_MAX = 10_000;
 /** What a timer can wait. */
 const TIMEOUT_MS_MAX = 2 ** 31 - 1;
+export const CONCURRENCY = wholeNumber(1, CONCURRENCY_MAX);
 export const MODE = oneOf(...QUEUE_MODES);
 
 const OPTIONS: OptionsOf<QueueOptions<unknown, unknown>> = {
@@ -61,7 +62,7 @@ const OPTIONS: OptionsOf<QueueOptions<unknown, unknown>> = {
   kinds: {
     topic: required(NON_EMPTY_STRING),
     group: required(NON_EMPTY_STRING),
-    concurrency: wholeNumber(1, CONCURRENCY_MAX),
+    concurrency: CONCURRENCY,
     jobTimeoutMs: wholeNumber(1, TIMEOUT_MS_MAX),
     mode: MODE,
     deadLetterTopic: NON_EMPTY_STRING,

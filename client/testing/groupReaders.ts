@@ -2,7 +2,11 @@
 import type { Client, Consumer, Subscription } from '../index.ts';
 
 export type Reader = Consumer | Subscription;
-type Open = (client: Client, topic: string, options?: { autoCommit: boolean }) => Promise<Reader>;
+type Open = (
+  client: Client,
+  topic: string,
+  options?: { autoCommit?: boolean; maxBufferedBytes?: number },
+) => Promise<Reader>;
 
 /** Each opens a reader whose group is named after its topic. */
 export const OPENS: [string, Open][] = [
