@@ -42,6 +42,7 @@ const SPECIAL: readonly ScenarioKind[] = [
   'floodedQuota',
   'hastyUpgrade',
   'returningNode',
+  'vanishingReplicas',
   'journaledWrites',
   'expiredReplicas',
   'erasedReplicas',

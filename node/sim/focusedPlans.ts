@@ -227,6 +227,11 @@ export const FOCUSED_BY_KIND: Readonly<Partial<Record<ScenarioKind, Partial<RunP
   },
   hastyUpgrade: { config: { ...LONG_SEGMENTS, metadataVoters: 3, maxSegmentEntries: 10 } },
   returningNode: { nodeCount: 3, config: { ...LONG_SEGMENTS, maxSegmentBytes: 2 ** 30 } },
+  vanishingReplicas: {
+    nodeCount: 3,
+    storage: SIM_STORAGE.journaled,
+    config: { ...LONG_SEGMENTS, maxSegmentEntries: 12 },
+  },
   shiftingLoad: {
     nodeCount: 6,
     config: { ...LONG_SEGMENTS, metadataVoters: 3, maxSegmentEntries: 300 },

@@ -9,6 +9,7 @@ import { runUnwellHost } from './unwell/unwellHost.ts';
 import { runFloodedQuota } from './workloads/floodedQuota.ts';
 import { runPlannedOperations } from './workloads/plannedOperations.ts';
 import { runShiftingLoad } from './workloads/shiftingLoad.ts';
+import { runVanishingReplicas } from './workloads/vanishingReplicas.ts';
 
 export const OWN_RUNS: Partial<Record<ScenarioKind, (world: BankWorld) => Promise<void>>> = {
   plannedOperations: runPlannedOperations,
@@ -18,6 +19,7 @@ export const OWN_RUNS: Partial<Record<ScenarioKind, (world: BankWorld) => Promis
   hastyUpgrade: runHastyUpgrade,
   returningNode: runReturningNode,
   unwellHost: runUnwellHost,
+  vanishingReplicas: runVanishingReplicas,
 };
 
 /** How the limits of a run's nodes differ from the usual ones. */

@@ -26,6 +26,7 @@ export const PROPERTIES = [
   'KnownFormats',
   'RuinedDiskRefused',
   'PowerCutIsNoDamage',
+  'DeletionIsNoDamage',
   'LeaseHeld',
   'LoopNeverWaits',
   'Library',

@@ -253,6 +253,8 @@ export const SCENARIOS = {
   hastyUpgrade: () => null,
   /** A node returns with a large gap. It is a run of its own (returningNode.ts). */
   returningNode: () => null,
+  /** Replicas vanish under slow reads. It is a run of its own (workloads/vanishingReplicas.ts). */
+  vanishingReplicas: () => null,
 } as const satisfies Readonly<Record<string, Scenario>>;
 
 export type ScenarioKind = keyof typeof SCENARIOS;

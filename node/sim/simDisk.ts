@@ -27,6 +27,8 @@ export interface SimDiskFaults extends CrashFaults {
   readonly shortWriteProbability: number;
   /** How long an asynchronous sync takes. */
   readonly syncMs: { readonly min: number; readonly max: number };
+  /** How long a read in the thread pool takes, unless the disk has everything cached. */
+  readonly readMs: { readonly min: number; readonly max: number };
   /** A sync also waits until the device has taken all that was written before, at this speed. */
   readonly bytesPerMs: number;
   /** A sync takes `slowSyncMs` instead. */
@@ -45,6 +47,7 @@ export const CRASH_ONLY: SimDiskFaults = {
   syncFailureProbability: 0,
   shortWriteProbability: 0,
   syncMs: { min: 0.1, max: 1 },
+  readMs: { min: 0.1, max: 5 },
   bytesPerMs: Infinity,
   slowSyncProbability: 0,
   slowSyncMs: { min: 100, max: 2000 },
@@ -375,8 +378,8 @@ export class SimDisk implements Disk {
    */
   afterSync(path: string, callback: () => void): void {
     const slow = chance(this.#random, this.faults.slowSyncProbability);
-    const { min, max } = slow ? this.faults.slowSyncMs : this.faults.syncMs;
-    const delayMs = min + (between(this.#random, 0, 1000) / 1000) * (max - min) + this.#backlogMs();
+    const syncMs = this.#drawMs(slow ? this.faults.slowSyncMs : this.faults.syncMs);
+    const delayMs = syncMs + this.#backlogMs();
     if (this.#hanging !== null && path.startsWith(this.#hanging.directory))
       this.#hanging.callbacks.push(() => this.later(delayMs, callback));
     else this.later(delayMs, callback);
@@ -415,6 +418,15 @@ export class SimDisk implements Disk {
     this.#clock.setTimer(delayMs, () => {
       if (generation === this.#generation) callback();
     });
+  }
+
+  /** How long the next read in the thread pool takes. For handles only. */
+  drawReadMs(): number {
+    return this.isCached ? 0 : this.#drawMs(this.faults.readMs);
+  }
+
+  #drawMs({ min, max }: SimDiskFaults['syncMs']): number {
+    return min + (between(this.#random, 0, 1000) / 1000) * (max - min);
   }
 
   /** Notes that the caller waits for the device. For handles only. */

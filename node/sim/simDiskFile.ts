@@ -15,6 +15,7 @@ interface DiskFates {
   waitForDevice(): void;
   observe(bytes: Uint8Array): void;
   drawWrite(growth: number, length: number): number;
+  drawReadMs(): number;
   afterSync(path: string, callback: () => void): void;
   inBackground(work: () => void): void;
   beginSync(what: string): void;
@@ -80,7 +81,8 @@ export class SimDiskFile implements DiskFile {
   readAsync(into: Uint8Array, position: number): Promise<number> {
     this.#check();
     this.#disk.counts.reads += 1;
-    return new Promise<void>((resolve) => this.#disk.later(0, resolve)).then(() => {
+    const readMs = this.#disk.drawReadMs();
+    return new Promise<void>((resolve) => this.#disk.later(readMs, resolve)).then(() => {
       this.#disk.pageCache?.add(this.#file, position, into.length);
       return this.#file.read(into, position);
     });

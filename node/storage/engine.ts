@@ -342,11 +342,9 @@ export class Engine implements StorageEngine {
     this.#damaged.delete(segmentId);
     this.#rebuilds.get(segmentId)?.abandon();
     this.#rebuilds.delete(segmentId);
-    replica.markDeleted();
-    commit.dismiss(replica.log);
+    const blocks = replica.markDeleted();
     if (commit.health.state === 'READ_ONLY') return;
     catalog.append({ kind: 'DELETE', segmentId });
-    const blocks = replica.log.record.blocks.splice(0); // so that no late mark is written into them
     // The blocks are only free once the deletion is durable. Otherwise, a crash could bring back a
     // replica whose blocks belong to another one.
     commit.afterCommit(() => {

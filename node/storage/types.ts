@@ -168,11 +168,15 @@ export interface Replica {
   /** The one that was saved last. A crash may bring back an earlier one, or none. */
   readonly replayPoint: ReplayPoint | null;
   saveReplayPoint(point: ReplayPoint): void;
-  /** The digest up to an offset at a batch boundary; null when the replica has no such boundary. */
+  /**
+   * The digest up to an offset at a batch boundary; null when the replica has no such boundary.
+   * @throws {WalrusError} SEGMENT_NOT_FOUND once it is deleted, like every read; CORRUPT_SEGMENT
+   */
   digestAt(end: Offset): string | null;
   /**
    * The bytes of all batches up to an offset at a batch boundary, with their frames: the same for
    * every copy. null when the replica has no such boundary.
+   * @throws {WalrusError} As `digestAt`
    */
   sizeAt(end: Offset): number | null;
   /**

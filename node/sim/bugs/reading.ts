@@ -110,6 +110,28 @@ export const READING_BUGS: readonly PlantedBug[] = [
     ],
   },
   {
+    name: 'SeekOutlivesReplica',
+    focus: 'vanishingReplicas',
+    rule: 'S3',
+    what: 'a seek continues after a thread although its replica has lost its blocks',
+    foundBy: ['Assertion'],
+    seeds: 10,
+    changes: [
+      { file: 'node/storage/read/pageLoader.ts', find: ' || log.isDiscarded', replace: '' },
+    ],
+  },
+  {
+    name: 'PreparedReadOutlivesReplica',
+    focus: 'vanishingReplicas',
+    rule: 'S3',
+    what: 'what a thread has read of one replica is served for another',
+    foundBy: ['SameBytes'],
+    seeds: 10,
+    changes: [
+      { file: 'node/storage/read/preparedReads.ts', find: ' && read.log === log', replace: '' },
+    ],
+  },
+  {
     name: 'SealedEndTakenForLast',
     rule: 'end',
     what: 'a node with stale metadata takes the end of a closed segment for the end of the partition',

@@ -61,7 +61,7 @@ export function restoreSummary(tools: Tools, log: ReplicaLog, summary: ReplicaSu
   log.digest.low = summary.digestLow;
   log.maxTimestamp = summary.maxTimestamp;
   log.sizeBytes = sizeBytes;
-  log.earlier = EarlierBlocks.skipping(tools, log.record, {
+  log.earlier = EarlierBlocks.skipping(tools, log, {
     sequence: blockCount,
     sizeBefore: sizeBytes,
   });

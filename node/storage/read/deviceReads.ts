@@ -13,7 +13,7 @@ import type { ArenaSet } from '../space/arenaSet.ts';
 import { PageLoader } from './pageLoader.ts';
 import type { Line } from './pageLoader.ts';
 import { PreparedReads, type PreparedReadOptions } from './preparedReads.ts';
-import type { ByteRange, Seek } from './seek.ts';
+import type { ByteRange, Seek, SoughtLog } from './seek.ts';
 
 /** While a commit takes this long, a page that was evicted early could block for as long. */
 const SUSPECT_COMMIT_MS = 200;
@@ -154,10 +154,10 @@ export class DeviceReads {
   }
 
   /** Interrupts a guarded walk, and finishes a seek in the thread pool. */
-  seekAside(range: ByteRange, seek: Seek<unknown>): never {
+  seekAside(log: SoughtLog, range: ByteRange, seek: Seek<unknown>): never {
     const loader = this.#loader;
     const isSkipped = this.#isOptional && loader.isFull;
-    this.interrupt(() => (isSkipped ? loader.load([]) : loader.seek(range, seek)));
+    this.interrupt(() => (isSkipped ? loader.load([]) : loader.seek(log, range, seek)));
   }
 
   /** Ends the present attempt. It starts over after `load`, unless the disk is closed by then. */

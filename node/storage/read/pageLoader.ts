@@ -7,7 +7,7 @@ import { PAGE_BYTES } from '../../../base/system/disk.ts';
 import { KIB, MIB } from '../../../base/units.ts';
 import type { ArenaSet } from '../space/arenaSet.ts';
 import { ARENA_BYTES } from '../geometry.ts';
-import type { ByteRange, Seek } from './seek.ts';
+import type { ByteRange, Seek, SoughtLog } from './seek.ts';
 
 /** Loads are rounded to this. */
 const UNIT_BYTES = 64 * KIB;
@@ -170,11 +170,11 @@ export class PageLoader {
    * Finishes a seek that needs this range next. Each of its reads waits for a thread, so a long
    * seek delays no load. After `stop`, it never resolves.
    */
-  async seek(first: ByteRange, seek: Seek<unknown>): Promise<void> {
+  async seek(log: SoughtLog, first: ByteRange, seek: Seek<unknown>): Promise<void> {
     this.#seekCount += 1;
     for (let range = first; ;) {
       const bytes = await this.#read(range);
-      if (bytes === undefined) break; // the reader tries again
+      if (bytes === undefined || log.isDiscarded) break; // the reader starts over
       const step = seek.next(bytes);
       if (step.done === true) break;
       range = step.value;

@@ -72,7 +72,7 @@ export class ColdLog {
     log.maxTimestamp = next();
     log.syncedPlace = next();
     const all = { sequence: log.record.blocks.length, sizeBefore: log.sizeBytes };
-    log.earlier = EarlierBlocks.skipping(this.#context, log.record, all);
+    log.earlier = EarlierBlocks.skipping(this.#context, log, all);
     this.#context.coldNumbers.remove(this.#slot);
     return log;
   }

@@ -136,7 +136,7 @@ test('a large log keeps the start of each block, and a bounded number of indexes
       deviceReads: { isGuarded: false } as never,
       blockIndexes,
     },
-    record,
+    { record, isDiscarded: false },
     null,
   );
   const index = new SegmentIndex();

@@ -10,7 +10,7 @@ import { BLOCK_DATA_START } from '../blocks/blockHeader.ts';
 import { BlockIndex } from '../blocks/blockIndex.ts';
 import { BLOCK_SPAN, blockBytes, placeOf } from '../geometry.ts';
 import type { BlockRef, ReplicaRecord } from '../catalog/replicaRecord.ts';
-import { runSeek, type Seek } from '../read/seek.ts';
+import { runSeek, type Seek, type SoughtLog } from '../read/seek.ts';
 import { SegmentIndex, type EntryTest, type IndexEntry } from './segmentIndex.ts';
 import { SkippedBlocks, type Skipped } from './skippedBlocks.ts';
 import type { StorageContext } from '../storageContext.ts';
@@ -25,26 +25,30 @@ const UNINDEXED_BYTES_MAX = 128 * KIB;
 
 type Context = Pick<StorageContext, 'arenas' | 'blockIndexes' | 'deviceReads'>;
 
+interface Log extends SoughtLog {
+  readonly record: ReplicaRecord;
+}
+
 export class EarlierBlocks {
   readonly #context: Context;
-  readonly #record: ReplicaRecord;
+  readonly #log: Log;
   readonly #skipped: SkippedBlocks | null;
   /** The start of each later block. */
   readonly #starts = new SegmentIndex();
   #lastSequence: number;
 
-  constructor(context: Context, record: ReplicaRecord, skipped: Skipped | null) {
+  constructor(context: Context, log: Log, skipped: Skipped | null) {
     this.#context = context;
-    this.#record = record;
-    this.#skipped = skipped && new SkippedBlocks(record, skipped);
+    this.#log = log;
+    this.#skipped = skipped && new SkippedBlocks(log.record, skipped);
     this.#lastSequence = (skipped?.sequence ?? 0) - 1;
   }
 
   /** For a log of so many blocks and bytes, about which nothing else is known. */
-  static skipping(context: Context, record: ReplicaRecord, all: Skipped): EarlierBlocks | null {
-    const [first] = record.blocks;
+  static skipping(context: Context, log: Log, all: Skipped): EarlierBlocks | null {
+    const [first] = log.record.blocks;
     const isSmall = !first || (all.sequence === 1 && !isIndexed(first));
-    return isSmall ? null : new EarlierBlocks(context, record, all);
+    return isSmall ? null : new EarlierBlocks(context, log, all);
   }
 
   /** Takes over all entries of the log's index. */
@@ -63,24 +67,25 @@ export class EarlierBlocks {
 
   /** The last known batch boundary that passes a test. */
   floor(test: EntryTest): IndexEntry | undefined {
-    return runSeek(this.#context, this.#floor(test));
+    return runSeek(this.#context, this.#log, this.#floor(test));
   }
 
   /** Makes sure that blocks from one on know their ends, until they have so many bytes. */
   findEnds(first: number, sizeBytes: number): void {
-    if (this.#skipped) runSeek(this.#context, this.#findEnds(this.#skipped, first, sizeBytes));
+    if (this.#skipped)
+      runSeek(this.#context, this.#log, this.#findEnds(this.#skipped, first, sizeBytes));
   }
 
   /** The size of all blocks before a skipped one; null if its header is wrong, or it is later. */
   sizeBefore(sequence: number): number | null {
     if (!this.#skipped || sequence >= this.#skipped.extent.sequence) return null;
-    return runSeek(this.#context, this.#skipped.header(sequence))?.sizeBefore ?? null;
+    return runSeek(this.#context, this.#log, this.#skipped.header(sequence))?.sizeBefore ?? null;
   }
 
   *#floor(test: EntryTest): Seek<IndexEntry | undefined> {
     const start =
       this.#starts.floor(test) ??
-      (this.#skipped ? yield* this.#skipped.floor(test) : firstEntry(this.#record));
+      (this.#skipped ? yield* this.#skipped.floor(test) : firstEntry(this.#log.record));
     if (!start) return undefined;
     const block = this.#blockAt(start);
     if (!isIndexed(block)) return start;
@@ -90,7 +95,7 @@ export class EarlierBlocks {
   }
 
   *#findEnds(skipped: SkippedBlocks, first: number, sizeBytes: number): Seek<void> {
-    const { blocks } = this.#record;
+    const { blocks } = this.#log.record;
     for (let at = first, left = sizeBytes; left > 0 && at < skipped.extent.sequence; at += 1) {
       yield* skipped.findEnd(at);
       left -= blocks[at]?.end ?? left;
@@ -98,7 +103,7 @@ export class EarlierBlocks {
   }
 
   #blockAt(entry: IndexEntry): BlockRef {
-    return assertDefined(this.#record.blocks[sequenceOf(entry)], 'An entry is of a block');
+    return assertDefined(this.#log.record.blocks[sequenceOf(entry)], 'An entry is of a block');
   }
 
   /** Drops the index that was used least recently if there are too many. */

@@ -96,9 +96,7 @@ export class ReplicaRebuild implements Rebuild {
     record.fenceEpoch = fenceEpoch;
     const old = this.#replica.adopt(this.#log);
     this.#onPlaced();
-    commit.dismiss(old);
-    old.discard();
-    const oldBlocks = old.record.blocks.splice(0); // so that no late mark is written into them
+    const oldBlocks = old.discard();
     this.#catalog.target = catalog;
     catalog.append({ kind: 'REPLACE', segmentId, blocks: record.blocks });
     commit.enlist(this.#log, 0); // for its summary
@@ -112,9 +110,7 @@ export class ReplicaRebuild implements Rebuild {
     if (this.#isOver) return;
     this.#isOver = true;
     const { commit, allocator } = this.#context;
-    commit.dismiss(this.#log);
-    this.#log.discard();
-    const blocks = this.#log.record.blocks.splice(0);
+    const blocks = this.#log.discard();
     if (commit.health.state === 'READ_ONLY') return;
     // A group in flight may still write to them.
     commit.afterCommit(() => {

@@ -21,7 +21,7 @@ import { Replay, WALK_BYTES, type Boundary, type ReplayRequest } from '../read/r
 import type { StorageContext } from '../storageContext.ts';
 import type { AppendCredentials, ReadResult, ReplayPoint, Replica, ReplicaTail } from '../types.ts';
 import { ColdLog } from './coldLog.ts';
-import type { ReplicaRecord } from '../catalog/replicaRecord.ts';
+import type { BlockRef, ReplicaRecord } from '../catalog/replicaRecord.ts';
 
 const NOTHING = new Uint8Array(0);
 
@@ -270,9 +270,10 @@ export class StoredReplica implements Replica {
   }
 
   digestAt(end: Offset): string | null {
+    this.#checkExists();
     const { log } = this;
     if (end === log.tail) return formatDigest(log.digest);
-    if (end < log.record.baseOffset || end > log.tail || this.#isDeleted) return null;
+    if (end < log.record.baseOffset || end > log.tail) return null;
     if (end === log.record.baseOffset) return formatDigest({ high: 0, low: 0 });
     const entry = log.floorByOffset(end);
     if (!entry) throw this.#lost(log.record.baseOffset);
@@ -289,8 +290,9 @@ export class StoredReplica implements Replica {
   }
 
   sizeAt(end: Offset): number | null {
+    this.#checkExists();
     const { log } = this;
-    if (end < log.record.baseOffset || end > log.tail || this.#isDeleted) return null;
+    if (end < log.record.baseOffset || end > log.tail) return null;
     if (end === log.record.baseOffset) return 0;
     if (end === log.tail) return log.framesBytes;
     const { frame, cursor } = this.#find(end);
@@ -376,13 +378,14 @@ export class StoredReplica implements Replica {
     return old;
   }
 
-  /** The replica is deleted, and its blocks will be reused. */
-  markDeleted(): void {
+  /** From now on, every read and write fails. @returns its blocks, which will be reused. */
+  markDeleted(): BlockRef[] {
     this.#isDeleted = true;
-    this.log.discard();
+    const blocks = this.log.discard();
     this.#context.checkpoint.forget(this.segmentId);
     this.#context.replayPoints.remove(this.segmentId);
     this.#context.warmIds.delete(this.segmentId);
+    return blocks;
   }
 
   #checkExists(): void {

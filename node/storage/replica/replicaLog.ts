@@ -179,7 +179,7 @@ export class ReplicaLog implements CommitMember {
       this.index.clear(); // of a small log nothing needs to be kept
       return;
     }
-    this.earlier ??= new EarlierBlocks(this.#context, this.record, null);
+    this.earlier ??= new EarlierBlocks(this.#context, this, null);
     this.earlier.take(this.index);
   }
 
@@ -366,12 +366,18 @@ export class ReplicaLog implements CommitMember {
     this.#staging?.dropKept();
   }
 
-  /** Drops what is staged, because the replica is deleted. */
-  discard(): void {
+  /**
+   * Ends a log that is deleted or replaced: drops what is staged, ends its seeks, and takes its
+   * blocks, so that no late mark is written into them.
+   * @returns those blocks, which the caller frees.
+   */
+  discard(): BlockRef[] {
+    this.#context.commit.dismiss(this);
     if (this.#isHolder) this.#context.journal.releaseDeleted(this);
     this.isDiscarded = true;
     this.#groupSummary = null;
     this.#staging?.discard();
+    return this.record.blocks.splice(0);
   }
 
   /** Reads from memory; null if the offset is only on the disk. */

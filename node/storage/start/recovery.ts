@@ -185,7 +185,7 @@ function passOverProven(
     log.digest.high = header.digestHigh;
     log.digest.low = header.digestLow;
     log.maxTimestamp = header.maxTimestampBefore;
-    log.earlier = new EarlierBlocks(tools, log.record, header);
+    log.earlier = new EarlierBlocks(tools, log, header);
     return true;
   }
   return false;
