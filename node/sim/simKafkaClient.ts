@@ -21,7 +21,7 @@ export class SimKafkaClient {
   isClosed = false;
   clientId = 'test';
   readonly #waiting: Waiting[] = [];
-  #nextId = 1;
+  nextCorrelationId = 1;
 
   /** @param process - Of the client; null: it never dies and is never paused. */
   constructor(streams: SimStreams, address: string, process: SimProcess | null = null) {
@@ -54,7 +54,7 @@ export class SimKafkaClient {
     request: SentBy<Api>,
   ): Promise<AnswerOf<Api>> {
     if (this.isClosed) return Promise.reject(closed());
-    const correlationId = this.#nextId;
+    const correlationId = this.nextCorrelationId;
     return new Promise<unknown>((resolve, reject) => {
       this.#waiting.push({ correlationId, api, version, resolve, reject });
       this.send(api, version, request);
@@ -63,9 +63,9 @@ export class SimKafkaClient {
 
   /** Sends a request that has no response. */
   send<Api extends AnyKafkaApi>(api: Api, version: number, request: SentBy<Api>): void {
-    const header = { version, correlationId: this.#nextId, clientId: this.clientId };
+    const header = { version, correlationId: this.nextCorrelationId, clientId: this.clientId };
     this.stream.write(encodeRequest(api, header, request));
-    this.#nextId += 1;
+    this.nextCorrelationId += 1;
   }
 }
 

@@ -19,6 +19,8 @@ const MESSAGE_LENGTH_MAX = 1000;
 export interface KafkaSessionState extends ProducerConnection {
   /** How the client wants to authenticate; null before it has said so. */
   mechanism: string | null;
+  /** Of the connection's first request. Libraries begin at 0 or 1. */
+  firstCorrelationId: number | null;
   /** Who has yet to repeat a commit, because it may have overtaken its records. */
   deferredCommit: Producer | null;
   readonly fetches: FetchSessionSlot;

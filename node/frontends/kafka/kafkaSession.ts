@@ -102,6 +102,7 @@ export class KafkaSession implements StreamHandlers {
     this.#handshake = new Handshake(clock, principal.authenticator);
     this.#state = {
       mechanism: null,
+      firstCorrelationId: null,
       deferredCommit: null,
       fetches: new FetchSessionSlot(services),
       redirects: new RackRedirects(services, principal),
@@ -346,6 +347,7 @@ export class KafkaSession implements StreamHandlers {
       const isAlone = received.served.isConcurrent?.(received.request, this.#services) !== true;
       if (this.#mustWait(received, isAlone)) return false;
       this.#principal.setClientId(received.header.clientId);
+      this.#state.firstCorrelationId ??= received.header.correlationId;
       this.#checkConnection(received.served);
       this.#needsLateReads ||= isLostIfDropped(received);
       this.#isAlone = isAlone;

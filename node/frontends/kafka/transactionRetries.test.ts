@@ -96,3 +96,55 @@ test.each([
   const { send, end } = await beginAs(library, { clientId });
   expect([await send('a=1'), await end(outcome)]).toEqual([0, 0]);
 });
+
+interface Committer {
+  readonly who: string;
+  /** Without it, the connection has no ApiVersions request, or one that is too old for a name. */
+  readonly software?: string;
+  readonly clientId: string;
+  /** Of EndTxn. */
+  readonly version: number;
+  readonly firstId?: number;
+}
+
+/** The responses to two commits, which a record follows if the first one is deferred. */
+async function commitAs({
+  software,
+  clientId,
+  version,
+  firstId = 1,
+}: Committer): Promise<number[]> {
+  const { world } = await begin();
+  const { name } = await world.create({});
+  const producer = new KafkaTransactor(world, INIT.transactionalId, 1);
+  expect([await producer.init(), await producer.send(name, 'a=1')]).toEqual([0, 0]);
+  const client = world.connect(0);
+  client.clientId = clientId;
+  client.nextCorrelationId = firstId;
+  const named = { clientSoftwareName: software ?? '', clientSoftwareVersion: '3.0.13' };
+  await world.wait(client.call(KAFKA_APIS.ApiVersions, software === undefined ? 0 : 3, named));
+  const request = { transactionalId: INIT.transactionalId, ...producer.producer, committed: true };
+  const commit = async (): Promise<number> =>
+    (await world.wait(client.call(KAFKA_APIS.EndTxn, version, request))).errorCode;
+  const first = await commit();
+  return first === 0 ? [first] : [first, await producer.send(name, 'last=1'), await commit()];
+}
+
+test.each<Committer>([
+  { who: 'version 3', software: 'kafka-python', clientId: 'billing', version: 3 },
+  { who: 'version 2', clientId: 'billing', version: 1 },
+  { who: 'version 2 with an api_version', clientId: 'billing', version: 2 },
+  { who: 'an old api_version', clientId: 'kafka-python-producer-1', version: 0 },
+])("kafka-python's commit waits for the records that it may have overtaken: $who", async (who) => {
+  expect(await commitAs(who)).toEqual([K.CONCURRENT_TRANSACTIONS, 0, 0]);
+});
+
+test.each<Committer>([
+  { who: 'aiokafka', clientId: 'billing', version: 0 },
+  { who: 'kafkajs', clientId: 'billing', version: 1, firstId: 0 },
+  { who: 'kafka-go', clientId: 'billing', version: 3 },
+  { who: 'sarama', software: 'sarama', clientId: 'billing', version: 2 },
+  { who: 'a ported program', software: 'librdkafka', clientId: 'kafka-python-1', version: 1 },
+])('$who is not taken for kafka-python, and commits at once', async (who) => {
+  expect(await commitAs(who)).toEqual([0]);
+});

@@ -9,7 +9,7 @@ import { failureOf } from './call.ts';
 import type { KafkaCall } from './call.ts';
 import { inGroup, withCodes } from './groupCall.ts';
 import { codeOf, offsetsIn } from './groupOffsets.ts';
-import { identifyLibrary } from './redirects/clientLibrary.ts';
+import { mayOvertake } from './overtakingCommits.ts';
 
 type Apis = typeof KAFKA_APIS;
 
@@ -108,13 +108,4 @@ export async function endTxn(
   } catch (error) {
     return { errorCode: transactionFailureOf(call, error) };
   }
-}
-
-/**
- * A race in Java's sender thread can send a commit before the transaction's last records, and
- * nothing in the request shows it. A repeated commit always follows them (ADR 0221). Kafka Streams
- * flushes before it commits.
- */
-function mayOvertake({ principal, client }: KafkaCall): boolean {
-  return identifyLibrary(principal) === 'java' && !client.id.includes('-StreamThread-');
 }
