@@ -14,13 +14,19 @@ test('a password is read back exactly, or omitted where the format cannot hold i
   for (const password of PASSWORDS) {
     const files = clientProperties({ address: 'a:1', ca: 'A\nB' }, { username: 'a"b', password });
     const java = files['java.properties'];
-    expect(java).toMatch(/^([ -~]+\n){6}$/);
+    expect(java).toMatch(/^([ -~]+\n){7}$/);
     const { options } = parseJaas(valueIn(java, 'sasl.jaas.config')!);
     expect(Object.fromEntries(options)).toEqual({ username: 'a"b', password });
     expect(valueIn(files['librdkafka.properties'], 'sasl.password')).toBe(
       isLiteral(password) ? password : undefined,
     );
   }
+});
+
+test('only Java, which repeats each commit of a transaction, gets a short backoff', () => {
+  const files = clientProperties({ address: 'a:1', ca: '' }, { username: 'u', password: 'p' });
+  expect(valueIn(files['java.properties'], 'retry.backoff.ms')).toBe('10');
+  expect(valueIn(files['librdkafka.properties'], 'retry.backoff.ms')).toBeUndefined();
 });
 
 describe('with the schema registry', () => {

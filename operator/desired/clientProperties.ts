@@ -6,6 +6,8 @@ export const USER_MOUNT_PATH = '/etc/walrus/user';
 /** The CRD keeps it enabled on every client port. */
 const MECHANISM = 'SCRAM-SHA-256';
 const LOGIN_MODULE = 'org.apache.kafka.common.security.scram.ScramLoginModule';
+/** Java repeats each commit of a transaction after this wait, by default 100 ms (ADR 0221). */
+const JAVA_BACKOFF = { 'retry.backoff.ms': '10' };
 /** kcat splits lines at 511 bytes, and would parse the rest as another property. */
 const LITERAL_BYTES_MAX = 480;
 export const PASSWORD_OMITTED = `librdkafka.properties omits sasl.password, because the password has a control character, surrounding whitespace or over ${LITERAL_BYTES_MAX} bytes. Choose another password, or set it in the application`;
@@ -38,7 +40,7 @@ export function clientProperties(endpoint: Endpoint, credentials: Credentials): 
     'bootstrap.servers': address,
     'security.protocol': 'password' in credentials ? `SASL_${transport}` : transport,
   };
-  const java = { ...common, ...javaTrust(ca), ...javaLogin(credentials) };
+  const java = { ...common, ...JAVA_BACKOFF, ...javaTrust(ca), ...javaLogin(credentials) };
   const librdkafka = { ...common, ...librdkafkaTrust(ca), ...librdkafkaLogin(credentials) };
   const files = {
     'java.properties': fileOf(java, javaEscaped),
