@@ -17,7 +17,8 @@ import { progressOf } from '../transaction/input.ts';
 import type { StagedOffset } from '../transaction/input.ts';
 import { backOffMs } from '../world.ts';
 import { GroupMember } from './groupMember.ts';
-import { committedOffsets, findCommittedTopics, isStaged, startOf } from './lookups.ts';
+import { GroupStarts } from './groupStarts.ts';
+import { committedOffsets, isStaged, startOf } from './lookups.ts';
 import { MemberCommits } from './memberCommits.ts';
 import { keyOf, nameOf } from './readPartition.ts';
 import { Reading } from './reading.ts';
@@ -32,8 +33,9 @@ export class Assignment {
   readonly #options: SubscriptionSettings;
   readonly #listener: RebalanceListener;
   readonly #member: GroupMember;
-  /** How many partitions each topic has now, and to how many of them the option `from` applies. */
-  readonly #counts = new Map<string, { readonly first: number; now: number }>();
+  readonly #starts: GroupStarts;
+  /** How many partitions each topic has. */
+  readonly #counts = new Map<string, number>();
   /** Ends the watches for new partitions. */
   readonly #unwatch: (() => void)[] = [];
   /** Partitions that others will get once the program has finished their records. */
@@ -57,22 +59,20 @@ export class Assignment {
     });
     this.reading = reading;
     this.#member = new GroupMember({ context, ...options, onMustJoin: () => this.#joinSoon() });
-    this.commits = new MemberCommits(context.world, this.#member, options);
+    this.#starts = new GroupStarts(context.pool, { ...options, isMember: true });
+    this.commits = new MemberCommits(context.world, this.#member, this.#starts, options);
     this.#listener = new RebalanceListener({ ...context.world, reading }, options, subject);
   }
 
   async begin(): Promise<void> {
-    const { metadata, world, pool } = this.#context;
-    const { topics, group, from, requestTimeoutMs } = this.#options;
-    // Before joining, so that the first commits of members that start together do not count.
-    const committed =
-      from.type === 'earliest' ? null : await findCommittedTopics(pool, group, requestTimeoutMs);
+    const { metadata, world } = this.#context;
+    const { topics, from, requestTimeoutMs } = this.#options;
+    this.#isJoining = true;
     for (const topic of topics) {
-      const { length: now } = (await metadata.refresh(topic)).partitions;
-      this.#counts.set(topic, { first: committed?.has(topic) === true ? 0 : now, now });
+      this.#counts.set(topic, (await metadata.refresh(topic)).partitions.length);
       this.#unwatch.push(metadata.watchPartitions(topic, (count) => this.#counted(topic, count)));
     }
-    this.#isJoining = true;
+    await this.#starts.find(new Map(this.#counts), from);
     await this.#join(world.clock.monotonicMs() + requestTimeoutMs);
     this.#isJoining = false;
     if (this.#mustJoin) this.#joinSoon();
@@ -96,6 +96,9 @@ export class Assignment {
   async stage(claim: Claim): Promise<readonly StagedOffset[]> {
     const last = { progress: [] as readonly StagedOffset[], isLost: false };
     await this.commits.untilAccepted(async () => {
+      await this.#starts.commit(
+        progressOf(this.reading, this.owned).map(({ position }) => position),
+      );
       last.isLost = [...this.#lost.values()].some(({ position, settled }) => position !== settled);
       last.progress = progressOf(this.reading, this.owned);
       if (last.isLost || last.progress.length === 0) return true;
@@ -174,8 +177,8 @@ export class Assignment {
 
   #counted(topic: string, count: number): void {
     const known = this.#counts.get(topic);
-    if (known === undefined || count <= known.now) return;
-    known.now = count;
+    if (known === undefined || count <= known) return;
+    this.#counts.set(topic, count);
     this.#joinSoon();
   }
 
@@ -233,7 +236,7 @@ export class Assignment {
       partition: read.partition,
     }));
     return {
-      topics: [...this.#counts].map(([topic, { now }]) => ({ topic, partitionsCount: now })),
+      topics: [...this.#counts].map(([topic, partitionsCount]) => ({ topic, partitionsCount })),
       reading: reading.sort((a, b) => (keyOf(a) < keyOf(b) ? -1 : 1)),
     };
   }
@@ -348,7 +351,7 @@ export class Assignment {
     topic,
     partition,
   }: MemberPartitions[number]): Promise<Pick<NewCursor, 'start' | 'mustCommitStart'>> {
-    const isNew = partition >= (this.#counts.get(topic)?.first ?? 0);
+    const isNew = this.#starts.of({ topic, partition }) === undefined;
     const from = isNew ? ({ type: 'earliest' } as const) : this.#options.from;
     const request = { topic, partition, at: from };
     const start = await startOf(this.#context.pool, request, this.#options);

@@ -15,10 +15,11 @@ import { settingsOf } from './consumerOptions.ts';
 import type { ConsumerOptions, ConsumerSettings } from './consumerOptions.ts';
 import type { Cursor } from './cursor.ts';
 import { CommittedOffsets } from './groupOffsets.ts';
+import { GroupStarts } from './groupStarts.ts';
 import type { SenderContext } from '../producer/partitionSender.ts';
 import { SOURCE, progressOf, transactionalGroupOf } from '../transaction/input.ts';
 import type { TransactionInput } from '../transaction/input.ts';
-import { endsOf, findCommittedEnd, findCommittedTopics, startOf } from './lookups.ts';
+import { endsOf, findCommittedEnd, startOf } from './lookups.ts';
 import { Reading } from './reading.ts';
 import type { ReadPartition } from './readPartition.ts';
 import type { StartPosition } from './startPosition.ts';
@@ -68,6 +69,7 @@ export class Consumer<Value = Buffer, Key = Buffer> {
   readonly #reading: Reading;
   /** null without a group. */
   readonly #group: CommittedOffsets | null;
+  readonly #starts: GroupStarts | null;
   readonly #onClose: () => void;
   /** Ends the watch for new partitions. */
   #unwatch: () => void = () => undefined;
@@ -91,6 +93,10 @@ export class Consumer<Value = Buffer, Key = Buffer> {
       group === undefined
         ? null
         : new CommittedOffsets({ pool: context.pool, group, topic, timeoutMs });
+    this.#starts =
+      group === undefined
+        ? null
+        : new GroupStarts(context.pool, { ...options, group, isMember: false });
   }
 
   /** Created by `Client.consumer`, which finds the positions to begin at. */
@@ -246,6 +252,7 @@ export class Consumer<Value = Buffer, Key = Buffer> {
   ): Promise<void> {
     const stored = commits.map((each) => ({ ...each, safe: each.cursor?.safe }));
     await this.#checkEnds(commits);
+    await this.#starts?.commit(this.#reading.partitions);
     await group.commit(
       commits.map(({ partition, offset, cursor }) => ({
         partition,
@@ -274,8 +281,9 @@ export class Consumer<Value = Buffer, Key = Buffer> {
           member: null,
           offsets: progress.map((each) => each.position),
         };
-        if (progress.length > 0)
-          await this.#context.pool.call(APIS.StageOffsets, request, { timeoutMs });
+        if (progress.length === 0) return progress;
+        await this.#starts?.commit(request.offsets);
+        await this.#context.pool.call(APIS.StageOffsets, request, { timeoutMs });
         return progress;
       },
     };
@@ -353,6 +361,7 @@ export class Consumer<Value = Buffer, Key = Buffer> {
       const message = `There is no partition ${missing} of ${topic}: it has ${infos.length}`;
       throw new WalrusError('PARTITION_NOT_FOUND', message);
     }
+    await this.#findStarts(infos.length);
     await this.#addFirst(wanted);
     if (this.#options.until === 'latest') await this.#findEnds();
     else if (this.#options.partitions === undefined) {
@@ -361,35 +370,34 @@ export class Consumer<Value = Buffer, Key = Buffer> {
     }
   }
 
+  /** Without a commit, the next run would evaluate `from` again, and skip the records in between. */
+  async #findStarts(partitionCount: number): Promise<void> {
+    const { topic, from, autoCommit } = this.#options;
+    if (from.type === 'offset') return;
+    await this.#starts?.find(new Map([[topic, partitionCount]]), from);
+    if (autoCommit !== false) await this.#starts?.commit([{ topic }]);
+  }
+
   async #addFirst(partitions: readonly number[]): Promise<void> {
     const { topic } = this.#options;
     const committed = await this.#group?.fetch(partitions, this.#context.world.clock);
-    const from = committed?.size === partitions.length ? EARLIEST : await this.#findFrom();
+    const from = this.#fromBeside(committed?.size ?? 0);
     for (const partition of partitions) {
       const known = committed?.get(partition); // it takes precedence over the option `from`
-      const start = known?.offset ?? (await this.#offsetAt(partition, from));
+      const found = known?.offset ?? this.#starts?.of({ topic, partition });
+      const start = found ?? (await this.#offsetAt(partition, from));
       const isNamed = known === undefined && from.type === 'offset';
-      const mustCommitStart = known === undefined && from.type !== 'earliest';
       const place = { topic, topicId: known?.topicId, partition };
-      this.#reading.add({ ...place, start, isNamed, mustCommitStart });
+      this.#reading.add({ ...place, start, isNamed, mustCommitStart: isNamed });
     }
-    await this.#commitStarts();
   }
 
-  /** Otherwise, the next run would evaluate `from` again, and skip the records in between. */
-  async #commitStarts(): Promise<void> {
-    const starts = this.#reading.cursors
-      .filter(({ mustCommitStart, read }) => mustCommitStart && !read.isNamed)
-      .map(({ read: { partition }, position: offset }) => ({ partition, offset }));
-    if (this.#options.autoCommit !== false && starts.length > 0) await this.#group?.commit(starts);
-  }
-
-  /** Where partitions without a committed offset start. */
-  async #findFrom(): Promise<StartPosition> {
-    const { topic, group, from, requestTimeoutMs } = this.#options;
-    if (group === undefined || from.type === 'earliest') return from;
-    const topics = await findCommittedTopics(this.#context.pool, group, requestTimeoutMs);
-    return topics.has(topic) ? EARLIEST : from;
+  /** Where a partition starts that has neither a committed offset nor a start of its group. */
+  #fromBeside(committedCount: number): StartPosition {
+    const { from, group } = this.#options;
+    return group === undefined || (from.type === 'offset' && committedCount === 0)
+      ? from
+      : EARLIEST;
   }
 
   /**

@@ -15,7 +15,7 @@ import type { ReadingOptions } from './consumerOptions.ts';
 
 const SCAN_FETCH_BYTES = 2 * MIB;
 
-type LookupSettings = Pick<ReadingOptions, 'isolationLevel'> & {
+export type LookupSettings = Pick<ReadingOptions, 'isolationLevel'> & {
   readonly requestTimeoutMs: number;
 };
 
@@ -70,8 +70,8 @@ export async function startOf(
 }
 
 /**
- * Finds the topics in which a group has committed offsets. There, a partition without one may have
- * been added since, so the group reads it from its start.
+ * Finds the topics in which a group has committed offsets. There, a partition without one was
+ * added later (groupStarts.ts).
  */
 export async function findCommittedTopics(
   pool: Pick<ConnectionPool, 'call'>,

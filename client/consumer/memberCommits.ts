@@ -6,6 +6,7 @@ import { backOffMs } from '../world.ts';
 import type { ClientWorld } from '../world.ts';
 import { committableOffset } from './commitBarrier.ts';
 import type { GroupMember } from './groupMember.ts';
+import type { GroupStarts } from './groupStarts.ts';
 import type { Cursor } from './cursor.ts';
 import type { Reading } from './reading.ts';
 import { commitRegularly } from './regularCommits.ts';
@@ -22,12 +23,19 @@ export class MemberCommits {
   readonly #world: ClientWorld;
   readonly #member: GroupMember;
   readonly #options: SubscriptionSettings;
+  readonly #starts: GroupStarts;
   /** Resolves when the last commit has ended: an older one must not follow a newer one. */
   #saves: Promise<unknown> = Promise.resolve();
   #stopRegular: (() => void) | null = null;
   #isOver = false;
 
-  constructor(world: ClientWorld, member: GroupMember, options: SubscriptionSettings) {
+  constructor(
+    world: ClientWorld,
+    member: GroupMember,
+    starts: GroupStarts,
+    options: SubscriptionSettings,
+  ) {
+    this.#starts = starts;
     this.#world = world;
     this.#member = member;
     this.#options = options;
@@ -94,6 +102,7 @@ export class MemberCommits {
       partition: read.partition,
       offset,
     }));
+    await this.#starts.commit(positions);
     if (!(await this.#member.save(positions))) return false;
     for (const { cursor, offset } of saving) {
       this.saved.set(cursor, offset);

@@ -59,6 +59,29 @@ describe.each(OPENS)('%s', (_, open) => {
     },
   );
 
+  scenario(
+    'replays no history of partitions that its first commit has left out',
+    async (client) => {
+      const topic = await node.topic(client, ['old'], ['old']);
+      const first = await open(client, topic, { from: 'latest', autoCommit: false });
+      const producer = await client.producer({ topic });
+      for (const partition of [0, 1]) await producer.deliver({ partition, value: 'new' });
+      await take(first, 1);
+      await first.commit([{ topic, partition: 0, offset: 1 }]);
+      await first.close();
+      const second = await open(client, topic, { from: 'latest', autoCommit: false });
+      expect(second.positions.map(({ offset }) => offset)).toEqual([1, 1]);
+    },
+  );
+
+  scenario('starts at the new end each time if it never commits', async (client) => {
+    const topic = await node.topic(client, ['old']);
+    await (await open(client, topic, { from: 'latest', autoCommit: false })).close();
+    await (await client.producer({ topic })).deliver({ value: 'missed' });
+    const second = await open(client, topic, { from: 'latest', autoCommit: false });
+    expect(second.positions).toMatchObject([{ offset: 2 }]);
+  });
+
   scenario('follows `from` if its group has offsets only in other topics', async (client) => {
     const topic = await node.topic(client, ['old']);
     const other = await node.topic(client, []);
@@ -86,6 +109,65 @@ describe.each(OPENS)('%s', (_, open) => {
       `Skipped 2 records that were deleted unread (${topic}/0, offsets 0 to 1)`,
     );
   });
+});
+
+describe('readers that share the partitions of a new group', () => {
+  const offsetsOf = async ({ admin }: Client, group: string): Promise<unknown[]> =>
+    (await admin.listGroupOffsets(group)).map(({ offset }) => offset);
+
+  scenario("skip history with 'latest', but not a later partition", async (client) => {
+    const topic = await node.topic(client, ['old'], ['old'], ['old']);
+    const startOf = async (partition: number): Promise<unknown> => {
+      const options = { topic, group: topic, from: 'latest', partitions: [partition] } as const;
+      return (await client.consumer(options)).positions[0]?.offset;
+    };
+    expect([...(await Promise.all([startOf(0), startOf(1)])), await startOf(2)]).toEqual([1, 1, 1]);
+    await client.admin.alterTopic(topic, { partitions: 4 });
+    await (await node.client().producer({ topic, partition: 3 })).deliver({ value: 'new' });
+    expect(await startOf(3)).toBe(0);
+  });
+
+  scenario('each start at the offset that they name', async (client) => {
+    const topic = await node.topic(client, ['a', 'b'], ['a', 'b']);
+    for (const partition of [0, 1]) {
+      const from = { type: 'offset', offset: 1 } as const;
+      const options = { topic, group: topic, from, until: 'latest' } as const;
+      await using consumer = await client.consumer({ ...options, partitions: [partition] });
+      expect(await take(consumer)).toEqual(['b']);
+    }
+  });
+
+  const commits: [string, (client: Client, member: Subscription) => Promise<unknown>][] = [
+    ['commit()', (_, member) => member.commit()],
+    ['transaction', (client, consumer) => client.transaction(() => undefined, { consumer })],
+  ];
+  for (const [name, commit] of commits) {
+    scenario(
+      `commit all starts with the first ${name}, and overwrite no progress`,
+      async (client) => {
+        const topic = await node.topic(client, ['old'], ['old']);
+        const options = {
+          topics: [topic],
+          group: topic,
+          from: 'latest',
+          autoCommit: false,
+        } as const;
+        const members = [await client.subscribe(options), await client.subscribe(options)];
+        await node.sleep(5000);
+        const producer = await client.producer({ topic });
+        const expected = [1, 1];
+        for (const member of members) {
+          const { partition = 0 } = member.positions[0] ?? {};
+          await producer.deliver({ partition, value: 'new' });
+          await member[Symbol.asyncIterator]().next();
+          await commit(client, member);
+          expected[partition] = 2;
+          expect(await offsetsOf(client, topic)).toEqual(expected);
+        }
+        expect(expected).toEqual([2, 2]);
+      },
+    );
+  }
 });
 
 scenario('a loop after a failed onSkipped does not pass the deleted records', async (client) => {

@@ -64,7 +64,8 @@ export class MemberService extends Service {
   ): Promise<CommitPositionsResponse> {
     this.guard.authorize(principal, 'CommitPositions', toConsume(request.group, request.offsets));
     const topics = new Set(request.offsets.map(({ topic }) => topic));
-    await this.backend.describedMembers.checkUnread(request.group, topics);
+    if (request.isGroupStart !== true || request.unchangedSince === undefined)
+      await this.backend.describedMembers.checkUnread(request.group, topics);
     return await this.backend.committed.commit(request);
   }
 

@@ -2,7 +2,7 @@
  * CommitPositions: where a group continues to read. Either all offsets are set, or none
  * (CONFLICT).
  */
-import { added, list, omissible, struct, u64 } from '../../base/binary/fields.ts';
+import { added, bool, list, omissible, struct, u64 } from '../../base/binary/fields.ts';
 import type { Field, StructOf, ValueOf } from '../../base/binary/fields.ts';
 import { GROUP_NAME, OFFSET, PARTITION_NAME, apiOf } from './codec.ts';
 
@@ -30,6 +30,11 @@ const REQUEST = struct({
    */
   unchangedSince: omissible(u64),
   offsets: list(newOffsetSince(2)),
+  /**
+   * A member commits where its group starts, also in the partitions of other members. Together with
+   * `unchangedSince`, that is allowed in a topic that members are reading.
+   */
+  isGroupStart: added(3, bool),
 });
 export type CommitPositionsRequest = ValueOf<typeof REQUEST>;
 
@@ -43,7 +48,7 @@ export const commitPositions = {
   ...apiOf({
     apiKey: 9,
     name: 'CommitPositions',
-    versions: { min: 1, max: 2 },
+    versions: { min: 1, max: 3 },
     request: REQUEST,
     response: RESPONSE,
   }),

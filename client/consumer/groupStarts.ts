@@ -1,0 +1,109 @@
+/**
+ * Where a group starts in a topic, if that is not at the earliest record.
+ *
+ * Its first commit in a topic is preceded by one of the starts of all partitions, whoever reads
+ * them. So a partition that has no offset beside others that do was added later, and is read from
+ * its beginning. That commit is conditional, and so overwrites no other reader's progress.
+ */
+import { isWalrusError } from '../../base/errors.ts';
+import type { WalrusError } from '../../base/errors.ts';
+import type { Offset } from '../../base/units.ts';
+import { APIS } from '../../protocol/client/apis.ts';
+import type { CommitPositionsRequest, NewOffset } from '../../protocol/client/commitPositions.ts';
+import type { TopicPartition } from '../../protocol/client/fetchPositions.ts';
+import type { OffsetPosition } from '../../protocol/client/listOffsets.ts';
+import type { ConnectionPool } from '../net/pool.ts';
+import {
+  type LookupSettings,
+  committedOffsets,
+  findCommittedTopics,
+  isStaged,
+  startOf,
+} from './lookups.ts';
+
+/** A conflict without a new offset means that some group's offsets were deleted just then. */
+const CONFLICT_COUNT_MAX = 10;
+
+interface Settings extends LookupSettings {
+  readonly group: string;
+  /** Whether the reader has joined the group by the time it commits. */
+  readonly isMember: boolean;
+}
+
+export class GroupStarts {
+  readonly #pool: Pick<ConnectionPool, 'call'>;
+  readonly #settings: Settings;
+  /** By topic and partition, for the topics in which the group had no offsets. */
+  readonly #starts = new Map<string, readonly Offset[]>();
+  readonly #uncommitted = new Set<string>();
+
+  constructor(pool: Pick<ConnectionPool, 'call'>, settings: Settings) {
+    this.#pool = pool;
+    this.#settings = settings;
+  }
+
+  /**
+   * Call it before reading the committed offsets, which take precedence.
+   * @param counts - The number of partitions of each topic.
+   */
+  async find(counts: ReadonlyMap<string, number>, at: OffsetPosition): Promise<void> {
+    if (at.type === 'earliest') return;
+    const { group, requestTimeoutMs } = this.#settings;
+    const started = await findCommittedTopics(this.#pool, group, requestTimeoutMs);
+    for (const [topic, count] of counts) {
+      if (started.has(topic)) continue;
+      const starts: Offset[] = [];
+      for (let partition = 0; partition < count; partition += 1)
+        starts.push(await startOf(this.#pool, { topic, partition, at }, this.#settings));
+      this.#starts.set(topic, starts);
+      this.#uncommitted.add(topic);
+    }
+  }
+
+  /** The start of a partition without a committed offset; undefined for its beginning. */
+  of({ topic, partition }: TopicPartition): Offset | undefined {
+    return this.#starts.get(topic)?.[partition];
+  }
+
+  /** Call it before offsets in these topics are committed or staged. */
+  async commit(topics: readonly Pick<NewOffset, 'topic' | 'topicId'>[]): Promise<void> {
+    for (const { topic, topicId } of this.#uncommitted.size === 0 ? [] : topics) {
+      if (!this.#uncommitted.has(topic)) continue;
+      const starts = this.#starts.get(topic) ?? [];
+      await this.#commitFirst(
+        starts.map((offset, partition) => ({ topic, topicId, partition, offset })),
+      );
+      this.#uncommitted.delete(topic);
+    }
+  }
+
+  async #commitFirst(offsets: readonly NewOffset[]): Promise<void> {
+    for (let count = 1; ; count += 1) {
+      try {
+        await this.#commitIfNone(offsets);
+        return;
+      } catch (error) {
+        if (isStaged(error) || this.#isRejectedByOldNode(error)) return;
+        if (!isWalrusError(error, 'CONFLICT') || count === CONFLICT_COUNT_MAX) throw error;
+      }
+    }
+  }
+
+  async #commitIfNone(offsets: readonly NewOffset[]): Promise<void> {
+    const { group, isMember, requestTimeoutMs: timeoutMs } = this.#settings;
+    const partitions = offsets.map(({ topic, partition }) => ({ topic, partition }));
+    const known = await committedOffsets(this.#pool, { group, partitions }, timeoutMs);
+    if (known.offsets.some(({ offset }) => offset !== undefined)) return;
+    const request = { group, unchangedSince: known.metadataEpoch, offsets, isGroupStart: isMember };
+    const retry = ({ code }: WalrusError): CommitPositionsRequest | null =>
+      code === 'CONFLICT' ? null : request;
+    await this.#pool.call(APIS.CommitPositions, request, { timeoutMs, retry });
+  }
+
+  /** A node of 0.10.0 does not know `isGroupStart`. Each member then commits only its own starts. */
+  #isRejectedByOldNode(error: unknown): boolean {
+    return (
+      this.#settings.isMember && isWalrusError(error) && error.details['problem'] === 'NOT_EMPTY'
+    );
+  }
+}
