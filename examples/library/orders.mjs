@@ -16,7 +16,8 @@ export async function placeOrder(client, order) {
 export async function totals(client) {
   const sums = new Map();
   const orders = await client.consumer({ topic, until: 'latest', valueDeserializer: json() });
-  for await (const { value } of orders)
+  await orders.run(({ value }) => {
     sums.set(value.customer, (sums.get(value.customer) ?? 0) + value.cents);
+  });
   return Object.fromEntries(sums);
 }
