@@ -375,7 +375,7 @@ describe('a rebalance', () => {
   async function join(topic: string, work: (record: ConsumedRecord) => unknown): Promise<Client> {
     const client = node.client();
     const subscription = await client.subscribe({ topics: [topic], group: topic });
-    void subscription.run(work, { concurrency: 8 });
+    void subscription.run(work, { concurrency: 32 });
     return client;
   }
 
