@@ -123,11 +123,13 @@ export function offeredBy(cluster: WalrusCluster, tls: PodTls): Offered {
 function accessVariables(cluster: WalrusCluster): Variables {
   const { accessControl = 'Disabled', superUsers = [] } = cluster.spec.security ?? {};
   const token = { WALRUS_ADMIN_TOKEN_FILE: `${ACCESS_DIR}/${TOKEN_KEY}` };
-  if (!hasAccessControl(cluster)) return token;
+  // Also when it is off: a node is open to the network only if it is told so.
+  const mode = { WALRUS_ACCESS_CONTROL: ACCESS_MODES[accessControl] };
+  if (!hasAccessControl(cluster)) return { ...mode, ...token };
   const isSubject = (name: string): boolean => name.includes(hasMappingRules(cluster) ? '=' : ',');
   const names = superUsers.map((name) => (isSubject(name) ? `"${name}"` : name));
   return {
-    WALRUS_ACCESS_CONTROL: ACCESS_MODES[accessControl],
+    ...mode,
     WALRUS_SUPER_USERS: [OPERATOR_USER, ...names].join(','),
     ...token,
     WALRUS_USER: OPERATOR_USER,

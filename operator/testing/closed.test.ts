@@ -7,7 +7,7 @@ import type { ClientDefault } from '../api/securityDefaults.ts';
 import { KIND } from '../api/walrusCluster.ts';
 import { USER_KIND } from '../api/walrusUser.ts';
 import { monitoringObjects } from '../desired/monitoring.ts';
-import { WEAKER_ACCESS_VARIABLE, accessOfPod, tlsOfPod } from '../desired/security.ts';
+import { WEAKER_ACCESS_VARIABLE, accessOfPod, tlsOfPod, variableOf } from '../desired/security.ts';
 import { TeamWorld, allow } from './teamWorld.ts';
 import { NAMESPACE } from './world.ts';
 
@@ -258,6 +258,16 @@ describe('nodes may lower the access control that their cluster remembers', () =
     expect(isAllowed(world)).toBe(false);
   });
 
+  test('to accept plaintext, only where clients had to use TLS', async () => {
+    const tls = { clients: 'Optional', certificateLifetime: '90d' } as const;
+    const world = await PortsWorld.create({ security: { tls } });
+    expect(isAllowed(world)).toBe(false);
+    await world.change({ security: {} });
+    expect(isAllowed(world)).toBe(false);
+    await world.change({ security: { tls } });
+    expect(isAllowed(world)).toBe(true);
+  });
+
   test('or once a node has refused to start without it', async () => {
     const world = await PortsWorld.create(OPENED);
     const { message } = whyTooWeak(OPEN_ACCESS, 3, 'The cluster') ?? {};
@@ -273,12 +283,21 @@ describe('nodes may lower the access control that their cluster remembers', () =
   });
 });
 
+test('the nodes of an open cluster are told that it is open', async () => {
+  const world = await PortsWorld.create({ security: { accessControl: 'Disabled' } });
+  const modes = world.server
+    .all('Pod')
+    .map((pod) => variableOf(pod['spec'] as object, 'WALRUS_ACCESS_CONTROL'));
+  expect(new Set(modes)).toEqual(new Set(['off']));
+});
+
 test('during a rotation of the admin token, the operator uses the first one', async () => {
   const world = await PortsWorld.create();
   const dataOf = (name: string): { token: string } =>
     world.server.find('Secret', NAMESPACE, name)?.['data'] as { token: string };
   const old = atob(dataOf('sea-access').token);
-  for (const tokens of [[old, 'a new token'], ['a new token']]) {
+  const next = '9f2c41d07be3a8565c10e4fd72b9a3c8';
+  for (const tokens of [[old, next], [next]]) {
     const data = { ...dataOf('sea-access'), token: btoa(`${tokens.join('\n')}\n`) };
     world.server.put({
       kind: 'Secret',

@@ -17,8 +17,11 @@ export function allowsWeakerAccess(
   { image, version }: Pick<Desired, 'image' | 'version'>,
 ): boolean {
   const { cluster, statefulSet, pods } = observed;
-  if (!asksForWeakerAccess(cluster)) return false;
-  if (version !== null) return knowsSetting(version);
+  const asksForAccess = asksForWeakerAccess(cluster);
+  if (!asksForAccess && !asksForPlaintext(cluster)) return false;
+  if (version !== null && !knowsSetting(version)) return false;
+  // A cluster that has never required TLS does not need the setting, so that takes evidence.
+  if (version !== null && asksForAccess) return true;
   if (statefulSet === null) return false;
   const { template } = statefulSet.object['spec'] as { readonly template: { spec: object } };
   if (imageOfPod(template.spec) !== image) return false;
@@ -36,6 +39,11 @@ function asksForWeakerAccess({ spec }: WalrusCluster): boolean {
   return accessControl !== 'Enforced' || authentication?.required === false;
 }
 
+function asksForPlaintext({ spec }: WalrusCluster): boolean {
+  const { accessControl, tls } = spec.security ?? {};
+  return accessControl !== undefined && tls?.clients !== 'Required';
+}
+
 function knowsSetting(version: string): boolean {
   return levelOfVersion(version.replace(/^v/, '')) >= ENFORCING_LEVEL;
 }
@@ -43,13 +51,14 @@ function knowsSetting(version: string): boolean {
 /** Whether its node has refused to start without the setting, or would after a restart. */
 function needsSetting(
   { cluster, admin }: Observed,
-  { ordinal, access, lastEnd }: PodView,
+  { ordinal, access, tls, lastEnd }: PodView,
 ): boolean {
   const node = admin.nodes.get(ordinal);
   if ([lastEnd?.words, node?.waitReason].some((said) => said?.includes(FLAG) === true)) return true;
   const { accessControl, authentication } = cluster.spec.security ?? {};
   const isLowered =
     (access.mode === 'Enforced' && accessControl !== 'Enforced') ||
-    (access.isAuthenticationRequired && authentication?.required !== true);
+    (access.isAuthenticationRequired && authentication?.required !== true) ||
+    (tls.clients === 'Required' && asksForPlaintext(cluster));
   return isLowered && node !== undefined && knowsSetting(node.version);
 }
