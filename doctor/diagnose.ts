@@ -64,6 +64,7 @@ import { eventLoopsSaturated } from './findings/eventLoop.ts';
 import { mirrorsTroubled } from './findings/mirrors.ts';
 import { linksStalled, nodesDegraded } from './findings/unwell.ts';
 import { partitionsTooBusy } from './findings/load.ts';
+import { batchesDropped } from './findings/droppedBatches.ts';
 import { topicsMissing } from './findings/missingTopics.ts';
 import { registryBlocked } from './findings/schemaRegistry.ts';
 import { storageQuotasFull } from './findings/storageQuotas.ts';
@@ -115,6 +116,7 @@ const CHECKS: readonly Check[] = [
   principalsUnmatched,
   anonymousAllowed,
   listenersUnadvertised,
+  batchesDropped,
   topicsMissing,
   registryBlocked,
   mirrorsTroubled,

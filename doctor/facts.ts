@@ -38,6 +38,7 @@ export interface NodeFacts {
   readonly eventLoop?: NodeStatus['eventLoop'] | null;
   readonly reachedBounds?: readonly string[] | undefined;
   readonly missingTopics?: NodeStatus['missingTopics'];
+  readonly droppedBatches?: NodeStatus['droppedBatches'];
 }
 
 export interface GroupFacts {

@@ -116,6 +116,7 @@ function nodeFacts(node: KnownNode, { isReachable, answer }: Probe, isStale: boo
           eventLoop: answer.own.eventLoop,
           reachedBounds: answer.own.reachedBounds,
           missingTopics: answer.own.missingTopics,
+          droppedBatches: answer.own.droppedBatches,
           clockAheadMs: answer.clockAheadMs,
         }),
   };

@@ -51,6 +51,7 @@ import { GenerationWatch } from './start/generationWatch.ts';
 import { restoreReplicas } from './start/replicaRestore.ts';
 import { watchQuorum } from './start/quorumWatch.ts';
 import { MissingTopics } from './metadata/missingTopics.ts';
+import { DroppedBatches } from './metrics/droppedBatches.ts';
 import { ReachedBounds } from './metrics/reachedBounds.ts';
 import { DiskPreparation } from './start/diskPreparation.ts';
 import { REPLAY_BYTES_MAX } from './replication/replayBudget.ts';
@@ -542,6 +543,7 @@ export class WalrusNode {
       bounds,
       background,
       missingTopics: new MissingTopics({ clock, logger, metadata }),
+      droppedBatches: new DroppedBatches(world),
       health,
     };
     const stateMachine = this.#stateMachine;

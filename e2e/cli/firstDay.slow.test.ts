@@ -49,6 +49,24 @@ test('the log, doctor and the console name a missing topic, until it is created'
   expect(await diagnose(cluster, '-logs')).toEqual([]);
 });
 
+test('the metrics, the log, doctor and the console show a dropped batch with acks=0', async () => {
+  await using cluster = await startCluster({ nodes: 2, topics: ['orders'] });
+  const { address, httpAddress, logFile } = cluster.node(2);
+  const header = { version: 9, correlationId: 1, clientId: 'syslog\nng' };
+  const topicData = [{ name: 'orders', partitionData: [{ records: new Uint8Array(100) }] }];
+  const socket = net.connect(Number(address.split(':')[1]), '127.0.0.1');
+  socket.write(encodeRequest(KAFKA_APIS.Produce, header, { acks: 0, timeoutMs: 1000, topicData }));
+  await expect(once(socket, 'data')).rejects.toMatchObject({ code: 'ECONNRESET' });
+  await waitFor('the log line', WITHIN_MS, () =>
+    /dropped a batch with acks=0.*orders.*syslog\\nng/.test(fs.readFileSync(logFile, 'utf8')),
+  );
+  const metrics = await fetch(`http://${httpAddress}/metrics`);
+  expect(await metrics.text()).toMatch(/^walrus_dropped_batches_total(\{.*\})? 1$/m);
+  const [finding] = await diagnose(cluster, '1 batch for topic orders');
+  expect(finding?.what).toContain(String.raw`"syslog\nng"`);
+  await runInShell(address, finding?.command ?? '');
+});
+
 test("mirror check names the source's defaults, until the destination has them", async () => {
   const settings = { autoCreateTopics: true, defaultPartitions: 6 };
   await using source = await startCluster({ nodes: 1, topics: ['orders'], settings });

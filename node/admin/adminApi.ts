@@ -466,11 +466,15 @@ function isUnanswered(error: unknown): error is WalrusError {
   );
 }
 
-function listRecentTroubles(parts: NodeParts): Pick<NodeStatus, 'reachedBounds' | 'missingTopics'> {
+function listRecentTroubles(
+  parts: NodeParts,
+): Pick<NodeStatus, 'reachedBounds' | 'missingTopics' | 'droppedBatches'> {
   const reachedBounds = parts.bounds.recent;
   const missingTopics = parts.missingTopics.recent;
+  const droppedBatches = parts.droppedBatches.recent;
   return {
     ...(reachedBounds.length > 0 && { reachedBounds }),
     ...(missingTopics.length > 0 && { missingTopics }),
+    ...(droppedBatches.length > 0 && { droppedBatches }),
   };
 }

@@ -2,7 +2,8 @@ import { expect, test } from '@jest/globals';
 import type { Facts } from '../../doctor/facts.ts';
 import { MISSING_TOPIC_REPORTED_MS, topicsMissing } from '../../doctor/findings/missingTopics.ts';
 import type { MissingTopic } from '../../protocol/admin/types.ts';
-import { LOG_INTERVAL_MS, MISSING_TOPICS_MAX, MissingTopics } from './missingTopics.ts';
+import { LOG_INTERVAL_MS, REPORTS_MAX } from '../metrics/recentReports.ts';
+import { MissingTopics } from './missingTopics.ts';
 
 function requestFor(topic: string, clientId = 'syslog'): MissingTopic {
   return { topic, clientId, user: 'ann', address: '10.0.0.1:5000', cause: 'it is off' };
@@ -34,7 +35,7 @@ test('retries and a flood of names are bounded, and hide no topic that is still 
     missing.note(requestFor(`flood-${at}`));
     missing.note(requestFor('wanted'));
   }
-  expect(missing.recent).toHaveLength(MISSING_TOPICS_MAX);
+  expect(missing.recent).toHaveLength(REPORTS_MAX);
   expect(missing.recent).toContainEqual(requestFor('wanted'));
   expect([world.logged.length, new Set(world.logged).size]).toEqual([20, 20]);
   world.nowMs = LOG_INTERVAL_MS;

@@ -9,11 +9,7 @@ import {
   formatCreateCommand,
 } from '../../doctor/findings/missingTopics.ts';
 import type { MissingTopic } from '../../protocol/admin/types.ts';
-
-/** Beyond this, the topic whose last request is the oldest is forgotten. */
-export const MISSING_TOPICS_MAX = 20;
-/** In each interval, a topic is logged once, and at most `MISSING_TOPICS_MAX` topics are. */
-export const LOG_INTERVAL_MS = 60_000;
+import { RecentReports } from '../metrics/recentReports.ts';
 
 interface MissingTopicsOptions {
   readonly clock: Pick<Clock, 'monotonicMs'>;
@@ -23,41 +19,25 @@ interface MissingTopicsOptions {
 
 export class MissingTopics {
   readonly #options: MissingTopicsOptions;
-  /** The last request for each topic, the oldest first. */
-  readonly #requests = new Map<string, { missing: MissingTopic; atMs: number }>();
-  readonly #loggedTopics = new Set<string>();
-  #intervalEndMs = -Infinity;
+  /** The last request for each topic. */
+  readonly #requests: RecentReports<MissingTopic>;
 
   constructor(options: MissingTopicsOptions) {
     this.#options = options;
+    this.#requests = new RecentReports(options.clock, MISSING_TOPIC_REPORTED_MS);
   }
 
   /** Those that were requested lately, and are still missing. */
   get recent(): MissingTopic[] {
-    const { clock, metadata } = this.#options;
-    const sinceMs = clock.monotonicMs() - MISSING_TOPIC_REPORTED_MS;
-    for (const [topic, { atMs }] of this.#requests)
-      if (atMs <= sinceMs || metadata.state.topics.has(topic)) this.#requests.delete(topic);
-    return [...this.#requests.values()].map(({ missing }) => missing);
+    const { topics } = this.#options.metadata.state;
+    for (const { topic } of this.#requests.list())
+      if (topics.has(topic)) this.#requests.delete(topic);
+    return this.#requests.list();
   }
 
   note(missing: MissingTopic): void {
-    const atMs = this.#options.clock.monotonicMs();
-    this.#requests.delete(missing.topic);
-    this.#requests.set(missing.topic, { missing, atMs });
-    const [oldest = ''] = this.#requests.keys();
-    if (this.#requests.size > MISSING_TOPICS_MAX) this.#requests.delete(oldest);
-    this.#log(missing, atMs);
-  }
-
-  #log(missing: MissingTopic, nowMs: number): void {
-    const logged = this.#loggedTopics;
-    if (nowMs >= this.#intervalEndMs) {
-      this.#intervalEndMs = nowMs + LOG_INTERVAL_MS;
-      logged.clear();
-    }
-    if (logged.has(missing.topic) || logged.size >= MISSING_TOPICS_MAX) return;
-    logged.add(missing.topic);
+    this.#requests.set(missing.topic, missing);
+    if (!this.#requests.allowsLog(missing.topic)) return;
     this.#options.logger.log('warn', 'a Kafka client requested a topic that does not exist', {
       ...missing,
       advice: formatCreateCommand(missing.topic),

@@ -35,6 +35,8 @@ export interface Metrics {
   requested(protocol: ClientProtocol, type: string, durationMs: number, queuedMs?: number): void;
   /** A request failed with this code. */
   failed(protocol: Protocol, code: ErrorCode): void;
+  /** A batch with `acks=0` was not stored. */
+  batchDropped(): void;
   /** A segment that this node led was closed. */
   rolled(reason: 'entries' | 'bytes' | 'age' | 'member' | 'lag' | 'handover' | 'mirror'): void;
   /**
@@ -214,6 +216,7 @@ export const NO_METRICS: Metrics = {
   committed: () => undefined,
   requested: () => undefined,
   failed: () => undefined,
+  batchDropped: () => undefined,
   rolled: () => undefined,
   expired: () => undefined,
   recovered: () => undefined,

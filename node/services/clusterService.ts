@@ -90,13 +90,14 @@ export class ClusterService extends Service {
     };
   }
 
-  /** Leaves out the missing topics that the principal may not describe. */
+  /** Leaves out what clients have done to topics that the principal may not describe. */
   #hideTopics(principal: Principal, report: HealthReport): HealthReport {
+    const isVisible = ({ topic }: { readonly topic: string }): boolean =>
+      this.guard.permits(principal, onTopic('Describe', topic));
     const nodes = report.facts.nodes.map((node) => ({
       ...node,
-      missingTopics: node.missingTopics?.filter(({ topic }) =>
-        this.guard.permits(principal, onTopic('Describe', topic)),
-      ),
+      missingTopics: node.missingTopics?.filter(isVisible),
+      droppedBatches: node.droppedBatches?.filter(isVisible),
     }));
     return { ...report, facts: { ...report.facts, nodes } };
   }

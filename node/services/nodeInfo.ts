@@ -1,7 +1,7 @@
 /** What a front end may know without a principal: public facts, and hints for scheduling. */
 import { orNull } from '../../base/orNull.ts';
 import type { NodeId } from '../../base/units.ts';
-import type { MissingTopic } from '../../protocol/admin/types.ts';
+import type { BatchDrop, MissingTopic } from '../../protocol/admin/types.ts';
 import { COUNT_FRAGILE_PRODUCERS } from '../../protocol/peer/nodeFacts.ts';
 import type { ScramMath } from '../../protocol/scram.ts';
 import type { ProducerConnection } from '../log/append/handovers.ts';
@@ -74,6 +74,11 @@ export class NodeInfo {
   /** For the log and `walrus doctor`. */
   noteMissingTopic(missing: MissingTopic): void {
     this.#backend.context.parts.missingTopics.note(missing);
+  }
+
+  /** For the metrics, the log and `walrus doctor`. */
+  noteDroppedBatch(drop: BatchDrop): void {
+    this.#backend.context.parts.droppedBatches.note(drop);
   }
 
   /** Whether clients should avoid a node. */

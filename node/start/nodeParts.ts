@@ -13,6 +13,7 @@ import type { BootAdmission } from './bootAdmission.ts';
 import type { DiskGeneration } from './diskGeneration.ts';
 import type { MissingTopics } from '../metadata/missingTopics.ts';
 import type { QuorumWatch } from './quorumWatch.ts';
+import type { DroppedBatches } from '../metrics/droppedBatches.ts';
 import type { ReachedBounds } from '../metrics/reachedBounds.ts';
 import type { RaftMetadata } from '../metadata/metadataService.ts';
 import type { Heartbeat } from '../segments/heartbeat.ts';
@@ -34,6 +35,7 @@ export interface NodeParts extends TransactionParts {
   readonly quorum: QuorumWatch;
   readonly bounds: ReachedBounds;
   readonly missingTopics: MissingTopics;
+  readonly droppedBatches: DroppedBatches;
   readonly identity: DiskIdentity;
   readonly self: ReplicaPlace;
   readonly rpc: TransportPeerRpc;

@@ -75,6 +75,8 @@ export interface NodeStatus {
   readonly reachedBounds?: readonly string[];
   /** The missing topics that Kafka clients have requested within the last hour. Absent: none. */
   readonly missingTopics?: readonly MissingTopic[];
+  /** The clients whose batches with `acks=0` it has dropped within the last hour. Absent: none. */
+  readonly droppedBatches?: readonly DroppedBatchesReport[];
   /** The nodes that it evacuates whenever it leads the metadata. */
   readonly evacuating: readonly number[];
   /** Absent during its first minute. */
@@ -91,6 +93,22 @@ export interface MissingTopic {
   readonly address: string;
   /** Why it was not created, for people. */
   readonly cause: string;
+}
+
+/** A batch with `acks=0` that a node has dropped. */
+export interface BatchDrop {
+  readonly topic: string;
+  readonly clientId: string;
+  readonly user: string;
+  readonly address: string;
+  /** The error that its producer did not get. */
+  readonly cause: string;
+}
+
+/** The last dropped batch of one client and topic. */
+export interface DroppedBatchesReport extends BatchDrop {
+  /** Since the node began to report them. */
+  readonly batchCount: number;
 }
 
 /** The settings that `doctor --production` checks. */

@@ -15,7 +15,7 @@ export const METRIC_SECTIONS: readonly MetricSection[] = [
   {
     title: 'Clients and requests',
     names:
-      /^walrus_(appended|read|unreadable|commit|request|errors|connections|in_flight|access|user)/,
+      /^walrus_(appended|dropped|read|unreadable|commit|request|errors|connections|in_flight|access|user)/,
   },
   {
     title: 'Topics',
@@ -83,6 +83,7 @@ export const METRIC_NOTES: Readonly<Record<string, string>> = {
     '`direction` is `fetched` or `served`. See [background work](balancing.md#background-work).',
   walrus_compaction_bytes_total: '`direction` is `read` or `written`.',
   walrus_connections: '`protocol` is `text`, `binary`, `kafka`, `http` or `peer`.',
+  walrus_dropped_batches_total: '`walrus doctor` [names their clients](kafka-clients.md#acks0).',
   walrus_errors_total: 'See the [error codes](errors.md).',
   walrus_event_loop_saturated: 'See the [causes](monitoring.md#is-a-nodes-core-the-limit).',
   walrus_group_lag_seconds: 'Absent if its timestamp is unknown or in the future.',

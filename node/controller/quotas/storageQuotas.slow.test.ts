@@ -108,6 +108,9 @@ test('a producer with acks=0 keeps its connection, and so its writes to other pr
   connection.call(KAFKA_APIS.Produce, 9, { acks: 0, timeoutMs: 1000, topicData }).catch(() => null);
   await world.run(1000);
   expect(connection.isClosed).toBe(false);
+  expect(world.cluster.machines[0]?.parts?.droppedBatches.recent).toMatchObject([
+    { topic: 'shop.events', batchCount: 1, cause: expect.stringContaining('quota') },
+  ]);
 });
 
 test.each([

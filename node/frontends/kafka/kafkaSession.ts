@@ -20,6 +20,7 @@ import type { Services } from '../../services/services.ts';
 import type { ClientStream } from '../clientStream.ts';
 import type { Reservation, ResponseBudget } from '../../log/read/responseBudget.ts';
 import type { KafkaSessionState } from './call.ts';
+import { noteDroppedRequest, noteLateRequest } from './droppedRequests.ts';
 import { FetchSessionSlot } from './fetchSessionSlot.ts';
 import { HANDSHAKE_GRACE_MS, Handshake } from './handshake.ts';
 import { LATE_READ_MS_MAX, isFrameLostIfDropped, isLostIfDropped } from './lateRequests.ts';
@@ -266,7 +267,8 @@ export class KafkaSession implements StreamHandlers {
 
   /** The protocol has no response to a request that cannot be served. Later ones are dropped. */
   #reject(error: WalrusError): void {
-    for (const { sizeBytes, onBegun } of this.#entries.splice(this.#servedCount)) {
+    for (const { sizeBytes, frame, onBegun } of this.#entries.splice(this.#servedCount)) {
+      noteDroppedRequest(frame, error, { services: this.#services, principal: this.#principal });
       this.#add(-sizeBytes);
       onBegun?.();
     }
@@ -293,6 +295,7 @@ export class KafkaSession implements StreamHandlers {
       !isOfHandshake &&
       !(this.#needsLateReads && isFrameLostIfDropped(frame))
     ) {
+      noteLateRequest(frame, { services: this.#services, principal: this.#principal });
       this.#sendAway();
       this.#endIfDone();
       return;

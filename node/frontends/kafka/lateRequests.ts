@@ -2,7 +2,6 @@
  * The requests that a node still serves while it closes their connection (ADR 0481). They get no
  * response, so storing any other would duplicate its records when its client retries.
  */
-import { isWalrusError } from '../../../base/errors.ts';
 import type { RequestOf } from '../../../protocol/kafka/api.ts';
 import type { produce as api } from '../../../protocol/kafka/messages/produce.ts';
 import {
@@ -10,7 +9,7 @@ import {
   producerEpochOf,
   producerIdOf,
 } from '../../../protocol/recordBatch.ts';
-import { receive } from './requests.ts';
+import { tryReceive } from './requests.ts';
 import type { ReceivedRequest } from './requests.ts';
 
 /** How long a connection is read after its last response, unless the client closes it. */
@@ -34,10 +33,6 @@ export function isLostIfDropped({ header, served, request }: ReceivedRequest): b
 
 /** The same for a request that is not decoded yet. */
 export function isFrameLostIfDropped(frame: Uint8Array): boolean {
-  try {
-    return isLostIfDropped(receive(frame));
-  } catch (error) {
-    if (!isWalrusError(error)) throw error;
-    return false;
-  }
+  const received = tryReceive(frame);
+  return received !== null && isLostIfDropped(received);
 }

@@ -17,6 +17,7 @@ import type { TopicWriter } from '../../services/produceService.ts';
 import type { Services } from '../../services/services.ts';
 import { failureOf } from './call.ts';
 import type { KafkaCall } from './call.ts';
+import { noteDroppedBatch } from './droppedBatches.ts';
 import { identifyLibrary } from './redirects/clientLibrary.ts';
 import { type BatchSequence, readSequence } from './redirects/produceRedirects.ts';
 import { claimOf } from './transactions.ts';
@@ -148,6 +149,7 @@ function appendToTopic(
       onEnded();
     };
     const done: OnProduced = (result) => {
+      if (request.acks === 0 && result instanceof WalrusError) noteDroppedBatch(name, result, call);
       if (!(result instanceof WalrusError)) respond(acknowledge(write, result, call));
       // Closing the connection would also drop the producer's writes to other prefixes.
       else if (request.acks === 0 && result.code === 'STORAGE_QUOTA_EXCEEDED') respond({ index });

@@ -9,6 +9,7 @@ import { BATCH_HEADER_BYTES, producerIdOf } from '../../../protocol/recordBatch.
 import type { Services } from '../../services/services.ts';
 import { failureOf } from './call.ts';
 import type { KafkaCall } from './call.ts';
+import { noteDroppedTopics } from './droppedBatches.ts';
 import { isReady, produce } from './produce.ts';
 
 type Request = RequestOf<typeof api>;
@@ -98,14 +99,16 @@ async function produceNamed(
 ): Promise<Response> {
   const known = request.topicData.filter(({ name }) => name !== UNKNOWN);
   const unknown = request.topicData.filter(({ name }) => name === UNKNOWN);
-  const response = await produce({ ...request, topicData: known }, call);
-  if (response === null) {
-    if (unknown.length === 0) return null;
-    throw new WalrusError(
-      'CONNECTION_FAILED',
-      'A Produce request with acks=0 has an unknown topic id',
-    );
+  const producing = produce({ ...request, topicData: known }, call);
+  if (request.acks === 0 && unknown.length > 0) {
+    const message = 'A Produce request with acks=0 has an unknown topic id';
+    const error = new WalrusError('CONNECTION_FAILED', message);
+    noteDroppedTopics(unknown, error, call);
+    await producing;
+    throw error;
   }
+  const response = await producing;
+  if (response === null) return null;
   const served = known.map(({ topicId }, at) => ({
     topicId,
     // Whoever has guessed an id must not learn the name from the message.

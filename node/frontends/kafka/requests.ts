@@ -1,5 +1,5 @@
 /** Reads a request of a Kafka client, and finds who serves it. */
-import { WalrusError } from '../../../base/errors.ts';
+import { WalrusError, isWalrusError } from '../../../base/errors.ts';
 import { FRAME_HEADER_BYTES } from '../../../protocol/frame.ts';
 import { readHeader, readRequest } from '../../../protocol/kafka/frames.ts';
 import type { KafkaHeader } from '../../../protocol/kafka/frames.ts';
@@ -38,6 +38,16 @@ export function receive(frame: Uint8Array): ReceivedRequest {
     throw new WalrusError('UNSUPPORTED_VERSION', message);
   }
   return { header, served, request: readRequest(reader, served.api, version) };
+}
+
+/** The same, but null for a request that cannot be read. */
+export function tryReceive(frame: Uint8Array): ReceivedRequest | null {
+  try {
+    return receive(frame);
+  } catch (error) {
+    if (!isWalrusError(error)) throw error;
+    return null;
+  }
 }
 
 /** A SASL token after SaslHandshake 0. There is no error code: a failure closes the connection. */

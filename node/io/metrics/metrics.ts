@@ -89,6 +89,7 @@ export class PrometheusMetrics implements Metrics {
   readonly #accessRefusals: Counter<'outcome'>;
   readonly #throttledUsers: ThrottledUsers;
   readonly #dropped: Counter;
+  readonly #droppedBatches: Counter;
 
   constructor(registry: Registry) {
     const registers = [registry];
@@ -121,6 +122,7 @@ export class PrometheusMetrics implements Metrics {
     this.#requestSeconds = requestSecondsOf(registry);
     this.#requests = new RequestMetrics(registry);
     this.#errors = counter('walrus_errors_total', 'Failed requests by code', ['protocol', 'code']);
+    this.#droppedBatches = counter('walrus_dropped_batches_total', 'Dropped batches with acks=0');
     this.#rolls = byReason('walrus_segment_rolls_total', 'Led segments closed, by reason');
     this.#balanceMoves = byReason('walrus_balance_moves_total', 'Partitions moved, by reason');
     this.#expiredSegments = byReason(
@@ -202,6 +204,10 @@ export class PrometheusMetrics implements Metrics {
 
   failed(protocol: Protocol, code: ErrorCode): void {
     this.#errors.inc({ protocol, code });
+  }
+
+  batchDropped(): void {
+    this.#droppedBatches.inc();
   }
 
   balanced(reason: string): void {
