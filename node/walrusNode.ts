@@ -138,7 +138,13 @@ export class WalrusNode {
     const self = { nodeId: options.nodeId, address: options.addresses.peer };
     const bundler = (this.#bundler = new Bundler({ transport, buffers }));
     this.#sender = new ReplicationSender(transport);
-    this.#rpc = new TransportPeerRpc({ ...world, clock: new BatchingClock(clock), bundler, self });
+    this.#rpc = new TransportPeerRpc({
+      ...world,
+      clock: new BatchingClock(clock),
+      bundler,
+      self,
+      graceMsOf: (address, scope) => this.#starvation.graceMsOf(address, scope),
+    });
     this.#rpc.handle(NODE_HEAP, () => ({ heapBytes: world.heapBytes ?? 0 }));
     this.#starvation = new Starvation({ ...world, rpc: this.#rpc });
     this.#entry = new ClusterEntry({ ...this.#options, clock, logger, rpc: this.#rpc });
@@ -160,6 +166,7 @@ export class WalrusNode {
         isWaiting: this.#preparation.isWaiting,
       }),
     });
+    transport.setGrace?.(() => this.#starvation.ownGraceMs);
     transport.setMembership?.({
       clusterId: () => this.#peerId,
       standing: () => this.#generationWatch.standing(),
@@ -368,7 +375,12 @@ export class WalrusNode {
       if (isBootRegistered(stateMachine.metadata, identity)) storage.noteRegistered();
       storage.enableJournal(journal);
     });
-    const metadata = new RaftMetadata({ clock, rpc: this.#rpc, stateMachine });
+    const metadata = new RaftMetadata({
+      clock,
+      rpc: this.#rpc,
+      starvation: this.#starvation,
+      stateMachine,
+    });
     const id = serverId(nodeId, identity.diskId);
     const bootstrap: Configuration = { voters: [{ id, address: addresses.peer }], learners: [] };
     const raft = new RaftDriver({
@@ -425,6 +437,7 @@ export class WalrusNode {
       metadata,
       intervalMs: timing.heartbeatIntervalMs,
       leaseMs: timing.leaseMs,
+      starvation: this.#starvation,
       describe: () => nodeReport(this.parts, this.parts.drain.isDraining),
       confirm: () => this.#entry.confirm({ identity, metadata }),
       onRefused: (error) => this.#refused(error),

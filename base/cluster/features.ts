@@ -41,6 +41,10 @@ export const FEATURES = {
   // Release 0.11.0, snapshot 13
   /** A commit or a deletion discards the offsets that open transactions staged before it. */
   supersededOffsets: 11,
+  /** A starved node can get a longer lease. */
+  leaseExtensions: 11,
+  /** A forwarded batch says how long it may wait for its segment to open. */
+  leaderWaits: 11,
 } as const;
 
 export type Feature = keyof typeof FEATURES;

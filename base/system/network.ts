@@ -116,6 +116,8 @@ export interface Network {
 export interface PeerTransport {
   /** Sets the id for handshakes, and who hears of peers with another one. */
   setMembership?(membership: PeerMembership): void;
+  /** Sets how much longer than usual a connection may be quiet, because this node is starved. */
+  setGrace?(graceMs: () => number): void;
   /** Closes the connections whose handshake would fail now, as after a change of the id. */
   dropForeignPeers?(): void;
   /**

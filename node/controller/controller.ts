@@ -48,6 +48,7 @@ import { TopicPlacement } from './placement/topicPlacement.ts';
 import type { MetadataService } from '../metadata/types.ts';
 import type { PeerTransport } from '../../base/system/network.ts';
 import type { Health } from '../peers/health/health.ts';
+import type { Starvation } from '../peers/starvation.ts';
 import type { PeerRpc } from '../peers/types.ts';
 import { checkLeads } from './checkLeads.ts';
 import { Leases } from './liveness/leases.ts';
@@ -65,7 +66,7 @@ export interface ControllerOptions {
   readonly raft: RaftNode;
   /** What the last metadata leader has told this node. */
   readonly session: Readonly<Record<'aliveNodeIds' | 'stayingNodeIds', ReadonlySet<NodeId>>>;
-  readonly starvation: { readonly graceMs: number };
+  readonly starvation: Pick<Starvation, 'graceMs' | 'requestedMs'>;
   readonly transport: Pick<PeerTransport, 'isRefusing'>;
   readonly health: Health;
   readonly metrics: Metrics;
@@ -88,6 +89,7 @@ export class Controller {
   readonly #planner: Planner;
   readonly roller: Roller;
   readonly #availability = new AvailabilityRecorder();
+  readonly #leases: Leases;
   readonly #floor: FloorRaiser;
   readonly #stuckLeader: StuckLeader;
   readonly #sizes: SegmentSizes;
@@ -141,7 +143,7 @@ export class Controller {
       wallMs: () => this.facts.wallMs(),
     });
     this.mover = this.#newMover();
-    const leases = new Leases({ ...options, sessions: this.sessions });
+    this.#leases = new Leases({ ...options, sessions: this.sessions });
     this.#recoveries = new RecoveryScheduler({
       ...options,
       sessions: this.sessions,
@@ -160,10 +162,10 @@ export class Controller {
       pass: () => this.#pass(),
     });
     metadata.onLeadership((isLeader) => this.#onLeadership(isLeader));
-    this.#serve(leases, rollovers);
+    this.#serve(rollovers);
   }
 
-  #serve(leases: Leases, rollovers: Rollovers): void {
+  #serve(rollovers: Rollovers): void {
     const options = this.#options;
     const { rpc } = options;
     rpc.handle(REGISTER_NODE, async (request) => {
@@ -171,7 +173,7 @@ export class Controller {
       return null;
     });
     serveRewrites({ ...options, planner: this.#planner, wallMs: () => this.facts.wallMs() });
-    rpc.handle(HEARTBEAT, (beat) => leases.renew(beat));
+    rpc.handle(HEARTBEAT, (beat) => this.#leases.renew(beat));
     rpc.handle(REPORT_PROTOCOLS, (report) => {
       this.#planner.kafkaPartitions.note(report, this.#options.clock.monotonicMs());
       return null;
@@ -263,6 +265,7 @@ export class Controller {
     const { aliveNodeIds, stayingNodeIds } = this.#options.session;
     const draining = [...aliveNodeIds].filter((id) => !stayingNodeIds.has(id));
     this.sessions.begin(this.#options.metadata.state, raftPeers, draining);
+    this.#leases.begin();
     this.#recoveries.begin();
     this.#planner.begin();
     this.roller.begin();
@@ -291,6 +294,7 @@ export class Controller {
     for (const { id, hasAnswered } of status.progress) if (hasAnswered) this.sessions.answered(id);
     this.sessions.committed(status.commitIndex);
     void this.#availability.pass(this.#options.metadata, this.sessions);
+    this.#leases.pass();
     this.#recoveries.pass(this.#wallMs());
     // These look at every partition, and would take the CPU from those without a leader.
     const mayOptimize = !this.#recoveries.isFailingOver;

@@ -37,6 +37,7 @@ interface Waiter {
 export interface RaftMetadataOptions {
   readonly clock: Clock;
   readonly rpc: PeerRpc;
+  readonly starvation: { readonly ownGraceMs: number };
   readonly stateMachine: MetadataStateMachine;
 }
 
@@ -148,7 +149,7 @@ export class RaftMetadata implements MetadataService {
   async propose(command: Command, { isOwn = false } = {}): Promise<ApplyResult> {
     // A node that has just started may not have replayed the log up to the cluster's level.
     if (levelOf(command.type) > this.state.featureLevel) await this.barrier();
-    const deadlineMs = this.#options.clock.monotonicMs() + PROPOSE_TIMEOUT_MS;
+    const deadlineMs = this.#newDeadlineMs();
     const bytes = this.#encode(command);
     for (;;) {
       const index = await this.#proposeOnce(bytes, deadlineMs, isOwn);
@@ -168,12 +169,17 @@ export class RaftMetadata implements MetadataService {
       throw new WalrusError('NOT_LEADER', 'This node is not the metadata leader');
     }
     return async (command) => {
-      const deadlineMs = this.#options.clock.monotonicMs() + PROPOSE_TIMEOUT_MS;
+      const deadlineMs = this.#newDeadlineMs();
       const { index } = await raft.propose(this.#encode(command), currentTerm);
       const result = await this.#resultAt(index, deadlineMs);
       if (!result.ok) throw new WalrusError(result.code, result.message);
       return result.value;
     };
+  }
+
+  #newDeadlineMs(): number {
+    const { clock, starvation } = this.#options;
+    return clock.monotonicMs() + PROPOSE_TIMEOUT_MS + starvation.ownGraceMs;
   }
 
   /** @throws {WalrusError} FEATURE_UNAVAILABLE */

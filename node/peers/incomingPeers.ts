@@ -92,7 +92,8 @@ export class IncomingPeers {
     };
     if (this.#connections.size >= MAX_INCOMING) stream.destroy();
     else this.#connections.add(connection);
-    connection.timer = this.#context.clock.setTimer(HELLO_TIMEOUT_MS, () => {
+    const helloMs = HELLO_TIMEOUT_MS + this.#context.graceMs();
+    connection.timer = this.#context.clock.setTimer(helloMs, () => {
       stream.destroy();
     });
     const decoder = new FrameDecoder({

@@ -22,7 +22,7 @@ import { Greeting } from './greeting.ts';
 import { HELLO_TIMEOUT_MS } from './peerContext.ts';
 import type { PeerContext, TroubleLog } from './peerContext.ts';
 import { isOtherGeneration } from './generation.ts';
-import { ReceiptWatch, STUCK_MS } from './receipts.ts';
+import { ReceiptWatch } from './receipts.ts';
 
 /** The pause after a failure. A peer that comes back is found within the maximum. */
 const REST = new Backoff({ minMs: 20, maxMs: 500 });
@@ -159,11 +159,12 @@ export class OutgoingPeer {
 
   #connect(): void {
     this.#state = 'connecting';
-    this.#setTimer(HELLO_TIMEOUT_MS, () => {
-      this.#fail(connectionFailed(this.#address, `no welcome within ${HELLO_TIMEOUT_MS} ms`));
+    const helloMs = HELLO_TIMEOUT_MS + this.#context.graceMs();
+    this.#setTimer(helloMs, () => {
+      this.#fail(connectionFailed(this.#address, `no welcome within ${helloMs} ms`));
     });
-    this.#receipts = new ReceiptWatch(this.#context.clock, () => {
-      this.#replace('A connection is stuck', `nothing was delivered for ${STUCK_MS} ms`);
+    this.#receipts = new ReceiptWatch(this.#context, (waitedMs) => {
+      this.#replace('A connection is stuck', `nothing was delivered for ${waitedMs} ms`);
     });
     const handlers = this.#handlers();
     this.#stream = this.#context.network.connect(this.#address, handlers);
@@ -260,7 +261,9 @@ export class OutgoingPeer {
     this.#silentMs += Math.min(nowMs - this.#lastSentMs, GAP_MS_MAX);
     this.#lastSentMs = nowMs;
     if (this.#silentMs < SILENCE_MS) return;
-    this.#replace('A peer is silent', `nothing was heard for ${SILENCE_MS} ms`);
+    const silenceMs = SILENCE_MS + this.#context.graceMs();
+    if (this.#silentMs >= silenceMs)
+      this.#replace('A peer is silent', `nothing was heard for ${silenceMs} ms`);
   }
 
   /** The next message opens a new connection. */

@@ -50,6 +50,8 @@ export interface PeerTransportOptions {
 export type PeerContext = Required<Omit<PeerTransportOptions, 'onDropped' | 'secrets'>> &
   Pick<PeerMembership, 'onMismatch' | 'standing'> & {
     readonly authenticator: PeerAuthenticator;
+    /** Added to each timeout of a connection. */
+    graceMs(): number;
   };
 
 /** How long a hello or its answer may take. */

@@ -3,6 +3,8 @@
  * Every request has a timeout, only its first answer counts, and a repeated request is served
  * again, because all requests are idempotent. This file also distributes incoming messages by their
  * kind.
+ *
+ * Callers give the timeouts of a healthy cluster, and this file adds the grace for starved nodes.
  */
 import { assert } from '../../base/assert.ts';
 import { NEW_BUFFERS } from '../../base/binary/bufferPool.ts';
@@ -18,7 +20,7 @@ import { type AnyApi, type Api, inVersion } from '../../protocol/client/codec.ts
 import { splitBundle } from '../../protocol/peer/bundle.ts';
 import { MESSAGE_KIND, messageKindOf } from '../../protocol/peer/envelope.ts';
 import { REPORT_HEALTH } from '../../protocol/peer/health.ts';
-import { PRODUCER_SNAPSHOT } from '../../protocol/peer/replicas.ts';
+import { FENCE_SEGMENT, PRODUCER_SNAPSHOT } from '../../protocol/peer/replicas.ts';
 import { CLOSE_SEGMENT, HEARTBEAT, PROPOSE_OWN } from '../../protocol/peer/requests.ts';
 import {
   decodeRpcRequest,
@@ -32,6 +34,7 @@ import {
 import type { RpcRequestHeader } from '../../protocol/peer/rpc.ts';
 import { REQUEST_GRACE } from '../../protocol/peer/starvation.ts';
 import type { Bundler } from './bundler.ts';
+import type { GraceScope } from './starvation.ts';
 import type { CallOptions, Handler, PeerRpc } from './types.ts';
 
 /** How many requests of this node may wait for their answers. */
@@ -44,6 +47,13 @@ const URGENT: ReadonlySet<number> = new Set(
   [HEARTBEAT, REQUEST_GRACE, REPORT_HEALTH, CLOSE_SEGMENT, PRODUCER_SNAPSHOT, PROPOSE_OWN].map(
     ({ apiKey }) => apiKey,
   ),
+);
+/**
+ * A partition has no leader until these succeed, so they get the grace of any starved node. Other
+ * requests get only this node's own: one that is well works around a starved peer.
+ */
+const INDISPENSABLE: ReadonlySet<number> = new Set(
+  [HEARTBEAT, FENCE_SEGMENT].map(({ apiKey }) => apiKey),
 );
 const CORRELATION_COUNT = 2 ** 32;
 
@@ -70,6 +80,8 @@ export interface PeerRpcOptions {
   readonly buffers: BufferPool;
   /** The address of this node, for requests to itself. */
   readonly self: PeerIdentity;
+  /** The grace for a request to an address: of this node only, or of the most starved one. */
+  graceMsOf(address: string, scope: GraceScope): number;
 }
 
 /** Handles messages that are neither requests nor answers. */
@@ -134,8 +146,10 @@ export class TransportPeerRpc implements PeerRpc {
     }
     const correlationId = this.#nextCorrelationId;
     this.#nextCorrelationId = (correlationId + 1) % CORRELATION_COUNT;
+    const scope = INDISPENSABLE.has(api.apiKey) ? 'cluster' : 'own';
+    const waitMs = timeoutMs + this.#options.graceMsOf(address, scope);
     const answer = new Promise<unknown>((resolve, reject) => {
-      const timer = this.#options.clock.setTimer(timeoutMs, () => {
+      const timer = this.#options.clock.setTimer(waitMs, () => {
         this.#outstanding.take(correlationId);
         reject(this.#timedOut(address, api));
       });

@@ -53,6 +53,7 @@ export class StreamPeerTransport implements PeerTransport {
   #receiver: ((from: PeerIdentity, message: Uint8Array) => void) | undefined;
   #listener: Listener | undefined;
   #membership: PeerMembership | undefined;
+  #graceMs = (): number => 0;
   #isStopped = false;
 
   constructor(options: PeerTransportOptions) {
@@ -68,6 +69,7 @@ export class StreamPeerTransport implements PeerTransport {
       },
       standing: () => this.#membership?.standing() ?? { hasQuorum: false, hasMostNodes: false },
       onMismatch: (peer) => this.#membership?.onMismatch(peer),
+      graceMs: () => this.#graceMs(),
       authenticator: new PeerAuthenticator(secrets, options.random, isUpgrading),
     };
     this.#onDropped = onDropped ?? (() => undefined);
@@ -89,6 +91,10 @@ export class StreamPeerTransport implements PeerTransport {
 
   setMembership(membership: PeerMembership): void {
     this.#membership = membership;
+  }
+
+  setGrace(graceMs: () => number): void {
+    this.#graceMs = graceMs;
   }
 
   dropForeignPeers(): void {

@@ -104,7 +104,7 @@ test('a stopped transport leaves no timer', async () => {
 test('a message that takes a minute is not stuck until its bytes stop arriving', () => {
   const clock = new ManualClock();
   let stuckCount = 0;
-  const watch = new ReceiptWatch(clock, () => (stuckCount += 1));
+  const watch = new ReceiptWatch({ clock, graceMs: () => 0 }, () => (stuckCount += 1));
   watch.start();
   watch.noteSent(64 * MIB);
   for (let second = 1; second <= 60; second += 1) {

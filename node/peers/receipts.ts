@@ -5,6 +5,7 @@
  */
 import { untilNextMultiple } from '../../base/scheduling/timeGrid.ts';
 import type { Clock, Timer } from '../../base/system/clock.ts';
+import type { PeerContext } from './peerContext.ts';
 
 const RECEIPT_INTERVAL_MS = 500;
 /** A connection is stuck if its bytes get no receipt for this long. */
@@ -72,11 +73,14 @@ export class ReceiptWatch {
   /** Counted in intervals, so a pause of this node is no evidence against the connection. */
   #waitedMs = 0;
 
-  constructor(clock: Clock, onStuck: () => void) {
-    this.#check = new IntervalEnd(clock, () => {
+  constructor(
+    context: Pick<PeerContext, 'clock' | 'graceMs'>,
+    onStuck: (waitedMs: number) => void,
+  ) {
+    this.#check = new IntervalEnd(context.clock, () => {
       if (this.#confirmedBytes >= this.#sentBytes) return;
       this.#waitedMs += RECEIPT_INTERVAL_MS;
-      if (this.#waitedMs >= STUCK_MS) onStuck();
+      if (this.#waitedMs >= STUCK_MS + context.graceMs()) onStuck(this.#waitedMs);
       else this.#check.request();
     });
   }

@@ -1,7 +1,8 @@
 /**
  * Tells a starved node from a dead one (docs/adr/0205). A node whose timers keep firing late gets
- * too little CPU, and requests a grace period from all nodes. They add it to their session and
- * election timeouts. Leases stay as they are, so safety does not depend on any of this.
+ * too little CPU, and requests a grace period from all nodes. They add it to the timeouts of
+ * sessions, elections and requests, and may extend their leases by as much. Safety does not depend
+ * on the measure: whatever it says, a lease is waited for as it was granted.
  */
 import { LogThrottle } from '../../base/scheduling/logThrottle.ts';
 import type { Clock, Timer } from '../../base/system/clock.ts';
@@ -27,7 +28,11 @@ export const GRACE_MS_MAX = 5000;
 const REQUEST_MS_MAX = 2 * GRACE_MS_MAX;
 /** How much longer it shows that its sender was starved: as long as lost time counts in all. */
 const REMEMBERED_MS = WINDOW_MS - REQUEST_MS_MAX;
+/** A request is repeated at most this often, unless it has grown: a starved node has no CPU to spare. */
+const REPEAT_MS = 1000;
 const WARNING_INTERVAL_MS = 600_000;
+
+export type GraceScope = 'own' | 'cluster';
 
 export interface StarvationOptions {
   readonly clock: Clock;
@@ -42,6 +47,8 @@ export class Starvation {
   readonly #requests = new Map<number, { readonly graceMs: number; readonly untilMs: number }>();
   /** The sum of how late the samples were, decaying. */
   #lateMs = 0;
+  /** This node's latest request. */
+  #own = { graceMs: 0, sentMs: Number.NEGATIVE_INFINITY };
   readonly #logThrottle = new LogThrottle(WARNING_INTERVAL_MS);
   #timer: Timer | null = null;
 
@@ -71,11 +78,20 @@ export class Starvation {
     return this.#options.clock.monotonicMs() < untilMs + REMEMBERED_MS ? graceMs : 0;
   }
 
-  /** The grace of one node. A port that refuses connections has no process, not even a slow one. */
-  graceMsOf(address: string | null): number {
-    const { graceMs } = this;
+  /**
+   * How much longer to wait for one node. A port that refuses connections has no process, not even
+   * a slow one.
+   */
+  graceMsOf(address: string | null, scope: GraceScope = 'cluster'): number {
+    const graceMs = scope === 'own' ? this.ownGraceMs : this.graceMs;
     const isGone = graceMs > 0 && address !== null && this.#options.transport.isRefusing?.(address);
     return isGone === true ? 0 : graceMs;
+  }
+
+  /** The grace that this node requests: what it adds to its waits for any other node. */
+  get ownGraceMs(): number {
+    const { graceMs, sentMs } = this.#own;
+    return graceMs > 0 && this.#options.clock.monotonicMs() - sentMs < REQUEST_MS_MAX ? graceMs : 0;
   }
 
   /** @param nodes - All nodes of the cluster, this one included. */
@@ -83,8 +99,13 @@ export class Starvation {
     const { clock } = this.#options;
     const startMs = clock.monotonicMs();
     this.#timer = clock.setTimer(SAMPLE_MS, () => {
-      const graceMs = this.#sample(clock.monotonicMs() - startMs);
-      if (graceMs > 0) for (const { peerAddress } of nodes()) this.#request(peerAddress, graceMs);
+      const nowMs = clock.monotonicMs();
+      const graceMs = this.#sample(nowMs - startMs);
+      const isDue = graceMs > this.#own.graceMs || nowMs - this.#own.sentMs >= REPEAT_MS;
+      if (graceMs > 0 && isDue) {
+        this.#own = { graceMs, sentMs: nowMs };
+        for (const { peerAddress } of nodes()) this.#request(peerAddress, graceMs);
+      }
       if (graceMs === GRACE_MS_MAX) this.#warn();
       this.start(nodes);
     });

@@ -75,6 +75,7 @@ function start(answers: readonly string[]) {
     metadata,
     intervalMs: INTERVAL_MS,
     leaseMs: LEASE_MS,
+    starvation: { graceMs: 0 },
     describe: () => heartbeatOf(place(3)),
     confirm: () => Promise.resolve(),
     onRefused: () => undefined,

@@ -1,7 +1,7 @@
 /**
  * This node's session with the metadata leader. It sends heartbeats; their answers give it the
  * right to acknowledge writes (the write lease, docs/design.md). A node that is cut off stops by
- * itself after `leaseMs`.
+ * itself after `leaseMs`, or after the longer lease that it was granted in a starved cluster.
  *
  * The metadata leader takes a node for dead only when its lease has ended (config/timing.ts). As
  * long as a node has a lease, it is not replaced before it knows (recovery.ts), whatever is wrong
@@ -10,10 +10,12 @@
  * that was paused could say that its segments have no more records, while others already lead the
  * successors.
  */
+import { supports } from '../../base/cluster/features.ts';
 import type { Clock, Timer } from '../../base/system/clock.ts';
 import { WalrusError, isWalrusError } from '../../base/errors.ts';
 import type { Logger } from '../../base/system/log.ts';
 import type { LogIndex, NodeId, SegmentId } from '../../base/units.ts';
+import { inVersion } from '../../protocol/client/codec.ts';
 import { HEARTBEAT } from '../../protocol/peer/requests.ts';
 import type {
   DamagedCopy,
@@ -23,6 +25,7 @@ import type {
 import type { MetadataService } from '../metadata/types.ts';
 import type { PeerRpc } from '../peers/types.ts';
 import { type NodeStatus, getStatus } from '../state/availability.ts';
+import { LeaseNeed } from './leaseNeed.ts';
 import type { NodeSession } from './types.ts';
 
 /**
@@ -48,6 +51,7 @@ export interface HeartbeatOptions {
   readonly intervalMs: number;
   /** No longer than any timeout of the leader, so that a node stops before it is replaced. */
   readonly leaseMs: number;
+  readonly starvation: { readonly graceMs: number };
   /** What to report about this node now. */
   describe(): HeartbeatRequest;
   /**
@@ -90,8 +94,11 @@ export class Heartbeat implements NodeSession {
   readonly #livenessListeners: (() => void)[] = [];
   #refusal: WalrusError | null = null;
   #isStopped = false;
-  /** The leader that the present heartbeat was sent to. */
-  #underWayTo: string | null = null;
+  readonly #need: LeaseNeed;
+  /** The newest heartbeat, until its request has ended. */
+  #underWay: { readonly address: string; readonly sentMs: number } | null = null;
+  /** When the newest heartbeat that has got a response was sent. */
+  #answeredSentMs = Number.NEGATIVE_INFINITY;
   /** The leader that was known at the last heartbeat. */
   #leaderAddress: string | null = null;
   /** null while a leader is known. */
@@ -100,6 +107,7 @@ export class Heartbeat implements NodeSession {
 
   constructor(options: HeartbeatOptions) {
     this.#options = options;
+    this.#need = new LeaseNeed(options.leaseMs);
   }
 
   get isFresh(): boolean {
@@ -190,25 +198,45 @@ export class Heartbeat implements NodeSession {
   }
 
   async #send(): Promise<void> {
-    const { clock, rpc, metadata, leaseMs, logger } = this.#options;
+    const { clock, metadata, leaseMs, logger } = this.#options;
     const address = metadata.leaderAddress;
     this.#leaderAddress = address;
-    // One at a time to each leader: one that has died must not keep this node from its successor.
-    if (address === null || address === this.#underWayTo) return;
-    this.#underWayTo = address;
     // The lease counts from when the heartbeat was sent; the leader starts to count later.
     const sentMs = clock.monotonicMs();
+    if (address === null || this.#isAwaiting(address, sentMs)) return;
+    const underWay = (this.#underWay = { address, sentMs });
     try {
-      const answer = await rpc.call(address, HEARTBEAT, this.#options.describe(), leaseMs);
+      const answer = await this.#call(address, sentMs);
+      if (sentMs < this.#answeredSentMs) return;
+      this.#answeredSentMs = sentMs;
+      this.#need.note(clock.monotonicMs() - sentMs, clock.monotonicMs());
       this.#beatWithin(this.#pauseMs(-EARLY_SHARE));
-      if (answer.isRegistered) this.#heard(sentMs + leaseMs, answer);
+      const { isRegistered, extensionMs = 0 } = answer;
+      if (isRegistered) this.#heard(sentMs + leaseMs + extensionMs, answer);
       else await this.#checkRefusal();
     } catch (error) {
       if (!isWalrusError(error)) throw error;
       logger.log('debug', 'a heartbeat got no response', { address, code: error.code });
     } finally {
-      if (this.#underWayTo === address) this.#underWayTo = null;
+      if (this.#underWay === underWay) this.#underWay = null;
     }
+  }
+
+  /**
+   * One heartbeat at a time goes to each leader: one that has died must not keep this node from its
+   * successor. In a starved cluster a request stays open for seconds, but it may have been lost.
+   */
+  #isAwaiting(address: string, nowMs: number): boolean {
+    const underWay = this.#underWay;
+    return underWay?.address === address && nowMs - underWay.sentMs < this.#options.leaseMs;
+  }
+
+  #call(address: string, nowMs: number): Promise<HeartbeatResponse> {
+    const { rpc, metadata, leaseMs, starvation } = this.#options;
+    const mayExtend = supports(metadata.state, 'leaseExtensions');
+    const api = mayExtend ? HEARTBEAT : inVersion(HEARTBEAT, 0);
+    const extensionMs = mayExtend ? this.#need.extensionMs(starvation.graceMs, nowMs) : 0;
+    return rpc.call(address, api, { ...this.#options.describe(), extensionMs }, leaseMs);
   }
 
   #heard(untilMs: number, answer: HeartbeatResponse): void {

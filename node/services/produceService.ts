@@ -107,13 +107,13 @@ export class TopicWriter {
    * advertised leader (O7).
    */
   submitInTurn(request: ProduceCall, { connection, readMs }: Origin, done: OnProduced): void {
-    const { topic, partition, batches } = request;
+    const { topic, partition, batches, leaderWaitMs } = request;
     assert(topic === this.#topic, 'A writer appends only to its own topic');
     this.#reauthorize();
     const { appender, handovers } = this.#backend;
-    const append = (held: Uint8Array, onProduced: OnProduced): void =>
-      appender.submit({ ...request, batches: held }, undefined, onProduced);
-    handovers.pass({ topic, partition, batches, append, connection, readMs }, done);
+    const append = (held: Uint8Array, leftMs: number | undefined, onProduced: OnProduced): void =>
+      appender.submit({ ...request, batches: held, leaderWaitMs: leftMs }, undefined, onProduced);
+    handovers.pass({ topic, partition, batches, leaderWaitMs, append, connection, readMs }, done);
   }
 
   /** Why the topic would reject a batch for some of its records, which the error names; or null. */

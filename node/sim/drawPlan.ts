@@ -25,6 +25,7 @@ const SPECIAL: readonly ScenarioKind[] = [
   'replacedCoordinator',
   'plannedHandover',
   'starvedLeader',
+  'starvedCluster',
   'lostAppends',
   'lateCommits',
   'duplicateProposals',

@@ -105,6 +105,13 @@ export const FOCUSED_BY_KIND: Readonly<Partial<Record<ScenarioKind, Partial<RunP
     partitionsPerTopic: 1,
     recordsPerProducer: 20,
   },
+  starvedCluster: {
+    isFiveFold: false,
+    nodeCount: 3,
+    putCount: 600,
+    partitionsPerTopic: 1,
+    recordsPerProducer: 20,
+  },
   unfitLeader: {
     nodeCount: 3,
     isFiveFold: false,

@@ -45,6 +45,7 @@ import {
 } from './recoveryScenarios.ts';
 import { rotAndLose, rotCopy, rotEveryCopy } from './rotScenarios.ts';
 import type { Stage } from './stage.ts';
+import { starvedCluster } from './starvation.ts';
 import { rollingVersion } from './versionScenarios.ts';
 import {
   changeVoters,
@@ -207,6 +208,8 @@ export const SCENARIOS = {
   plannedHandover,
   /** A leader is paused until its lease lapses, or until it is replaced. */
   starvedLeader,
+  /** All nodes are starved until their leases are extended. Then a leader with one is cut off. */
+  starvedCluster,
   /** Appends are lost while the members still acknowledge earlier ones. Then the leader dies. */
   lostAppends,
   /** A coordinator's offset commits are duplicated, or delayed until it has been replaced. */

@@ -58,7 +58,7 @@ export interface NodeParts extends TransactionParts {
   readonly remote: RemoteAccess;
   readonly tiering: StoreJobs;
   /** How much longer to wait for nodes while any of them gets too little CPU. */
-  readonly starvation: { readonly graceMs: number };
+  readonly starvation: { readonly graceMs: number; readonly ownGraceMs: number };
   readonly drain: Drain;
   readonly health: Health;
 }

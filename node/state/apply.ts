@@ -213,6 +213,9 @@ function dispatch(state: MutableMetadata, command: Command): ApplyResult {
     case 'SetCapacity':
       state.setCapacity(command.heapBytes);
       return done();
+    case 'SetLeaseExtension':
+      state.leaseExtensionMs = command.extensionMs;
+      return done();
     case 'Transact':
       return transact(state, command);
     default:

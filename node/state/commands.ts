@@ -397,6 +397,8 @@ export type Command =
   | { readonly type: 'SetZone'; readonly nodeId: NodeId; readonly zone: string }
   /** The smallest heap among the nodes, which the limits of the metadata follow. */
   | { readonly type: 'SetCapacity'; readonly heapBytes: number }
+  /** How much longer than usual a lease may be, so that a new metadata leader can wait for it. */
+  | { readonly type: 'SetLeaseExtension'; readonly extensionMs: number }
   | {
       readonly type: 'DeclarePolicies';
       readonly nodeId: NodeId;

@@ -91,6 +91,7 @@ const COMMAND_FEATURES: { readonly [T in CommandType]?: EarlierFeature | Feature
   AlterSubject: 'schemaRegistry',
   ReserveSchemaIds: 'schemaRegistry',
   MoveSchemaIds: 'schemaIdRanges',
+  SetLeaseExtension: 'leaseExtensions',
 };
 
 /** The level that a cluster must have before a command may be proposed. */

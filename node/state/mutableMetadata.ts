@@ -111,6 +111,7 @@ export class MutableMetadata extends SegmentIndexes implements IndexedMetadata {
   config = UNSET_CONFIG;
   featureLevel = 1;
   heapBytes = 0;
+  leaseExtensionMs = 0;
   topicDefaults: StoredConfigs = {};
   lastApplied = logIndex(0);
   nodes = new Map<NodeId, NodeRecord>();

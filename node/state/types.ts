@@ -269,6 +269,8 @@ export interface Metadata {
   readonly featureLevel: number;
   /** The smallest heap limit among the nodes; 0 while it is not known. */
   readonly heapBytes: number;
+  /** No lease lasts longer from now than its usual time and this. */
+  readonly leaseExtensionMs: number;
   /** Settings of topics that have none of their own. */
   readonly topicDefaults: StoredConfigs;
   readonly lastApplied: LogIndex;

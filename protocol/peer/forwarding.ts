@@ -1,6 +1,16 @@
 /** The requests with which nodes forward their clients' batches to a leader (docs/adr/0190). */
 import type { WalrusError } from '../../base/errors.ts';
-import { bool, choice, field, list, struct, text, u32, u64 } from '../../base/binary/fields.ts';
+import {
+  added,
+  bool,
+  choice,
+  field,
+  list,
+  struct,
+  text,
+  u32,
+  u64,
+} from '../../base/binary/fields.ts';
 import type { ValueOf } from '../../base/binary/fields.ts';
 import { APIS, INTERNAL_API_KEY_MIN } from '../client/apis.ts';
 import { LAST_BYTES, NOTHING, SEGMENT_ID, apiOf, readOffset } from '../client/codec.ts';
@@ -31,6 +41,8 @@ const ORDERED_APPEND_REQUEST = struct({
    */
   acks: choice({ ...ACKS, mirror: 4, majority: 5 }, 'acks'),
   timeoutMs: u32,
+  /** The part of the timeout in which the leader may hold the batch before it appends it. */
+  holdMs: added(1, u32),
   /** One validated batch. Empty in a probe, which only requests the verdict again. */
   batch: LAST_BYTES,
 });
@@ -75,6 +87,7 @@ const VERDICT = field<BatchVerdict>(
 export const ORDERED_APPEND = apiOf({
   apiKey: INTERNAL_API_KEY_MIN + 33,
   name: 'OrderedAppend',
+  versions: { min: 0, max: 1 },
   request: ORDERED_APPEND_REQUEST,
   response: VERDICT,
 });

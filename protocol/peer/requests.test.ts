@@ -70,9 +70,11 @@ const EXAMPLES: readonly Example[] = [
       isCatchingUp: true,
       behindNodeIds: [nodeId(1)],
       unledSegmentIds: [id],
+      extensionMs: 700,
     },
     {
       isRegistered: true,
+      extensionMs: 500,
       aliveNodeIds: [nodeId(1), nodeId(2)],
       drainingNodeIds: [nodeId(2)],
       damagedCopies: [{ nodeId: nodeId(2), segmentId: id }],

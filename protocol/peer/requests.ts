@@ -3,7 +3,17 @@
  * replicas.ts. All are idempotent, or carry what makes a repeat harmless (epochs, tokens, offsets),
  * since an answer may be lost. Tokens, disk ids and digests are hex text.
  */
-import { bool, bytes, list, refined, struct, text, u32, u64 } from '../../base/binary/fields.ts';
+import {
+  added,
+  bool,
+  bytes,
+  list,
+  refined,
+  struct,
+  text,
+  u32,
+  u64,
+} from '../../base/binary/fields.ts';
 import type { ValueOf } from '../../base/binary/fields.ts';
 import { logIndex } from '../../base/units.ts';
 import { INTERNAL_API_KEY_MIN } from '../client/apis.ts';
@@ -79,6 +89,8 @@ const HEARTBEAT_REQUEST = struct({
    * `UNLED_IDS_MAX`.
    */
   unledSegmentIds: list(SEGMENT_ID),
+  /** How much longer than usual the node would like its lease to be. */
+  extensionMs: added(1, u32),
 });
 export type HeartbeatRequest = ValueOf<typeof HEARTBEAT_REQUEST>;
 
@@ -97,6 +109,8 @@ const HEARTBEAT_RESPONSE = struct({
   damagedCopies: list(DAMAGED_COPY),
   /** The leader's index: every decision about the node before this answer is at or below it. */
   appliedIndex: LOG_INDEX,
+  /** How much of the requested extension is granted. */
+  extensionMs: added(1, u32),
 });
 export type HeartbeatResponse = ValueOf<typeof HEARTBEAT_RESPONSE>;
 
@@ -106,6 +120,7 @@ export type HeartbeatResponse = ValueOf<typeof HEARTBEAT_RESPONSE>;
 export const HEARTBEAT = apiOf({
   apiKey: INTERNAL_API_KEY_MIN + 3,
   name: 'Heartbeat',
+  versions: { min: 0, max: 1 },
   request: HEARTBEAT_REQUEST,
   response: HEARTBEAT_RESPONSE,
 });

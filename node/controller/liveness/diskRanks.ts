@@ -8,6 +8,7 @@ import type { NodeId } from '../../../base/units.ts';
 import type { DiskStatus } from '../../../protocol/admin/types.ts';
 import type { HeartbeatRequest } from '../../../protocol/peer/requests.ts';
 import type { Health } from '../../peers/health/health.ts';
+import { GRACE_MS_MAX, type Starvation } from '../../peers/starvation.ts';
 import type { Metadata } from '../../state/types.ts';
 import type { FactsPoll } from './factsPoll.ts';
 import type { DiskRank } from '../placement/placement.ts';
@@ -19,6 +20,7 @@ export interface DiskRanksOptions {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly health: Pick<Health, 'degraded'>;
+  readonly starvation: Pick<Starvation, 'requestedMs'>;
 }
 
 export class DiskRanks {
@@ -42,7 +44,9 @@ export class DiskRanks {
     for (const id of nodes.keys()) {
       const ms = this.#facts.of(id)?.syncMs;
       // A process that rarely runs sees its syncs end late, on any disk.
-      const isPaused = this.#options.health.degraded(id)?.symptom === 'Paused';
+      const { health, starvation } = this.#options;
+      const isPaused =
+        health.degraded(id)?.symptom === 'Paused' || starvation.requestedMs(id) >= GRACE_MS_MAX;
       if (ms !== undefined && !isPaused) syncMs.set(id, ms);
     }
     for (const id of this.#slow.note(syncMs, this.#options.clock.monotonicMs(), busyIds)) {

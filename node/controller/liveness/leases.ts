@@ -4,7 +4,8 @@ import { WalrusError } from '../../../base/errors.ts';
 import type { HeartbeatRequest, HeartbeatResponse } from '../../../protocol/peer/requests.ts';
 import type { RaftNode } from '../../raft/types.ts';
 import { PacedBarrier } from '../../metadata/pacedBarrier.ts';
-import type { Sessions } from './sessions.ts';
+import { LeaseExtensions } from './leaseExtensions.ts';
+import { type Sessions, extensionOf } from './sessions.ts';
 import type { MetadataService } from '../../metadata/types.ts';
 import { checkLeads } from '../checkLeads.ts';
 
@@ -24,15 +25,26 @@ interface LeasesOptions {
 export class Leases {
   readonly #options: LeasesOptions;
   readonly #barrier: PacedBarrier;
+  #extensions: LeaseExtensions;
 
   constructor(options: LeasesOptions) {
     this.#options = options;
     const { clock, metadata } = options;
+    this.#extensions = new LeaseExtensions(clock, metadata);
     this.#barrier = new PacedBarrier({
       clock,
       intervalMs: HEARTBEAT_ROUND_MS,
       barrier: () => metadata.barrier(),
     });
+  }
+
+  /** This node has become the metadata leader. */
+  begin(): void {
+    this.#extensions = new LeaseExtensions(this.#options.clock, this.#options.metadata);
+  }
+
+  pass(): void {
+    void this.#extensions.pass();
   }
 
   /**
@@ -68,6 +80,7 @@ export class Leases {
       drainingNodeIds: sessions.drainingNodeIds(),
       damagedCopies: sessions.damagedCopiesTold(),
       appliedIndex: raft.standing.lastApplied,
+      extensionMs: isRegistered ? this.#extensions.grant(extensionOf(beat)) : 0,
     };
   }
 }

@@ -17,6 +17,7 @@ import { DAMAGED_IDS_MAX } from '../../../protocol/peer/requests.ts';
 import type { DamagedCopy, HeartbeatRequest } from '../../../protocol/peer/requests.ts';
 import type { Health } from '../../peers/health/health.ts';
 import { WINDOW_MS } from '../../peers/health/lostTime.ts';
+import { GRACE_MS_MAX } from '../../peers/starvation.ts';
 import { nodeOfServer, serverId } from '../../raft/types.ts';
 import type { ServerId } from '../../raft/types.ts';
 import type { IndexedMetadata } from '../../state/mutableMetadata.ts';
@@ -43,6 +44,8 @@ interface SessionState {
   readonly timeoutMs: number;
   /** The grace for starved nodes at its last sign of life. */
   readonly graceMs: number;
+  /** As in LeaseState. Unlike the grace, it outlasts the process, and stalls do not postpone it. */
+  readonly extendedMs: number;
   /** Raft has sent to it since the election, but has received nothing back yet. */
   readonly isSilent: boolean;
   /** The index that it should apply next, and since when. */
@@ -56,14 +59,22 @@ function unheard(atMs: number, timeoutMs: number): SessionState {
     atMs,
     timeoutMs,
     graceMs: 0,
+    extendedMs: atMs,
     isSilent: false,
     dueIndex: logIndex(0),
     dueMs: atMs,
   };
 }
 
-function leftMsOf({ isSilent, timeoutMs, graceMs, atMs }: SessionState, nowMs: number): number {
-  return (isSilent ? leaseMsOf(timeoutMs) : timeoutMs + graceMs) - (nowMs - atMs);
+function leftMsOf(session: SessionState, nowMs: number): number {
+  const { isSilent, timeoutMs, graceMs, atMs, extendedMs } = session;
+  const leaseMs = leaseMsOf(timeoutMs);
+  return Math.max(atMs + (isSilent ? leaseMs : timeoutMs + graceMs), extendedMs + leaseMs) - nowMs;
+}
+
+/** The most by which the lease for a heartbeat is extended. */
+export function extensionOf({ extensionMs = 0 }: HeartbeatRequest): number {
+  return Math.min(extensionMs, GRACE_MS_MAX);
 }
 
 function timeoutMsOf({ disks }: IndexedMetadata, diskId: string): number {
@@ -75,7 +86,8 @@ function timeoutMsOf({ disks }: IndexedMetadata, diskId: string): number {
 /** The lease that a process may have, as far as is known. */
 interface LeaseState {
   readonly bootEpoch: number;
-  readonly heardMs: number;
+  /** Its leases end at most the usual time after this: a heartbeat's arrival plus its extension. */
+  readonly extendedMs: number;
   readonly appliedIndex: LogIndex;
 }
 
@@ -127,10 +139,12 @@ export class Sessions {
     this.#revivedMs.clear();
     const atMs = this.#clock.monotonicMs();
     this.#begunMs = atMs;
+    const { graceMs } = this.#starvation;
+    const extendedMs = atMs + metadata.leaseExtensionMs;
     for (const [id, { diskId }] of metadata.nodes) {
       const isSilent = raftPeers.has(serverId(id, diskId));
       const session = unheard(atMs, timeoutMsOf(metadata, diskId));
-      this.#sessions.set(id, { ...session, isSilent, graceMs: this.#starvation.graceMs });
+      this.#sessions.set(id, { ...session, isSilent, graceMs, extendedMs });
     }
   }
 
@@ -190,10 +204,14 @@ export class Sessions {
       appliedIndex < dueIndex ? { dueIndex, dueMs } : { dueIndex: this.#commitIndex, dueMs: atMs };
     const { graceMs } = this.#starvation;
     this.#noteRevival(beat, atMs);
-    this.#sessions.set(beat.nodeId, { beat, atMs, timeoutMs, graceMs, isSilent: false, ...due });
+    // An earlier lease with a longer extension may outlast this one.
+    const earlierMs = this.#leases.get(diskId)?.extendedMs ?? atMs;
+    const extendedMs = Math.max(atMs + extensionOf(beat), earlierMs);
+    const times = { atMs, timeoutMs, graceMs, extendedMs };
+    this.#sessions.set(beat.nodeId, { beat, isSilent: false, ...times, ...due });
     if (this.isWithheld(beat)) return true;
     this.#withheld.delete(diskId);
-    this.#leases.set(diskId, { bootEpoch, heardMs: atMs, appliedIndex });
+    this.#leases.set(diskId, { bootEpoch, extendedMs, appliedIndex });
     return true;
   }
 
@@ -243,7 +261,8 @@ export class Sessions {
     // is locked.
     if (lease !== undefined && lease.bootEpoch > leaderBootEpoch) return false;
     if (lease !== undefined && lease.appliedIndex >= decidedIndex) return false;
-    const newestMs = Math.max(this.#begunMs, lease?.heardMs ?? Number.NEGATIVE_INFINITY);
+    const inheritedMs = this.#begunMs + metadata.leaseExtensionMs;
+    const newestMs = Math.max(inheritedMs, lease?.extendedMs ?? Number.NEGATIVE_INFINITY);
     const leaseMs = leaseMsOf(timeoutMsOf(metadata, leader.diskId));
     return this.#clock.monotonicMs() - newestMs < leaseMs;
   }

@@ -1,9 +1,13 @@
 /** A cluster that gets too little CPU slows down, and keeps its leaders. */
 import { expect, test } from '@jest/globals';
+import { SeededRandom } from '../../../base/system/random.ts';
 import { GRACE_MS_MAX } from '../../peers/starvation.ts';
-import type { Machine } from '../../sim/simCluster.ts';
+import { type Machine, SIM_TIMING } from '../../sim/simCluster.ts';
 import { metadataOf, termOf } from '../../sim/stage.ts';
+import { throttleAll } from '../../sim/starvation.ts';
+import { reachLevel } from '../../sim/versionScenarios.ts';
 import { Scenario } from '../testing/scenario.ts';
+import { FIRST_WINDOW_MS, WINDOW_MS } from './leaseExtensions.ts';
 
 /** The longest election timeout, and a round trip. */
 const ELECTION_MS_MAX = 1100;
@@ -77,3 +81,80 @@ test.each([
     expect(await failoverMs(scenario, how)).toBeLessThan(withinMs);
   },
 );
+
+/** A cluster in which every node has been starved for a while. */
+async function startStarved(): Promise<{ scenario: Scenario; stop: () => void }> {
+  const scenario = await Scenario.startSpread(9);
+  const { cluster } = scenario;
+  await reachLevel(cluster);
+  await scenario.write(1);
+  const later = (delayMs: number, callback: () => void): void =>
+    void cluster.scheduler.schedule(delayMs, callback);
+  const stop = throttleAll({ cluster, random: new SeededRandom(1), later });
+  await cluster.run(10_000);
+  return { scenario, stop };
+}
+
+test('nodes whose heartbeats take longer than a lease still have one', async () => {
+  const { scenario } = await startStarved();
+  for (let sample = 0; sample < 100; sample += 1) {
+    await scenario.cluster.run(200);
+    expect(scenario.running().map(({ parts }) => parts!.session.isFresh)).toEqual([
+      true,
+      true,
+      true,
+    ]);
+  }
+});
+
+test('a starved cluster recovers the segments of a dead node at the first attempt', async () => {
+  const { scenario } = await startStarved();
+  const { cluster } = scenario;
+  const victim = scenario.metadataLeader();
+  const led = [...metadataOf(cluster)!.segments.values()].filter(
+    ({ leader }) => leader.nodeId === victim.nodeId,
+  );
+  expect(led).not.toEqual([]);
+  cluster.kill(victim);
+  const recovered = () => led.map(({ segmentId }) => metadataOf(cluster)?.segments.get(segmentId));
+  await cluster.runUntil(() => recovered().every((each) => each?.state === 'SEALED'), 30_000);
+  expect(recovered().map((each) => each?.epoch)).toEqual(led.map(() => 1));
+});
+
+test.each(['another node', 'the metadata leader'])(
+  'no successor opens while %s is cut off with an extended lease',
+  async (who) => {
+    const { scenario, stop } = await startStarved();
+    const { cluster } = scenario;
+    stop();
+    await cluster.run(1000);
+    const isChosen = (machine: Machine): boolean =>
+      (machine === scenario.metadataLeader()) === (who === 'the metadata leader');
+    const node = scenario.running().find(isChosen)!;
+    const before = metadataOf(cluster)!.nextSegmentId;
+    cluster.network.isolate(node.address);
+    // Without the grace, only the extension keeps it from counting as dead.
+    const others = scenario.running().filter((machine) => machine !== node);
+    for (const { parts } of others)
+      Object.defineProperty(parts!.starvation, 'graceMs', { value: 0 });
+    const endGrace = (): void => {
+      for (const { parts } of others) parts!.controller.sessions.endGrace(node.nodeId);
+    };
+    await cluster.run(SIM_TIMING.sessionTimeoutMs);
+    expect(node.parts!.session.isFresh).toBe(true);
+    await cluster.runUntil(() => {
+      endGrace();
+      return others.some(({ parts }) => parts!.metadata.state.nextSegmentId > before);
+    }, 15_000);
+    expect(node.parts!.session.isFresh).toBe(false);
+  },
+);
+
+test('once the CPU is back, leases and failovers are as short as before', async () => {
+  const { scenario, stop } = await startStarved();
+  expect(metadataOf(scenario.cluster)!.leaseExtensionMs).toBeGreaterThan(0);
+  stop();
+  await scenario.cluster.run(FIRST_WINDOW_MS + WINDOW_MS);
+  expect(metadataOf(scenario.cluster)!.leaseExtensionMs).toBe(0);
+  expect(await failoverMs(scenario, 'goes silent')).toBeLessThan(2000);
+});

@@ -40,7 +40,7 @@ const LEADER_POLL_MS = 20;
  * the recovery.
  */
 export const LEADER_KNOWS_MS_MAX = 2000;
-/** How long a recovery waits in total before it starts over. */
+/** How long a recovery waits in total before it starts over, apart from a lease's extension. */
 export const LEADER_GONE_MS_MAX = 5000;
 /** How long an unclean seal waits for a member. What a slower one holds is given up. */
 export const UNCLEAN_FENCE_TIMEOUT_MS = 3000;
@@ -212,12 +212,12 @@ export class Recovery {
 
   /** Waits until no node acts as the segment's leader any more. @throws {WalrusError} CONFLICT */
   async #untilLeaderKnows({ segment, decidedIndex }: Begun): Promise<void> {
-    const { clock } = this.#options;
+    const { clock, metadata } = this.#options;
     const beganMs = clock.monotonicMs();
     while (this.#options.mayStillLead(segment, decidedIndex)) {
       const waitedMs = clock.monotonicMs() - beganMs;
       if (waitedMs >= LEADER_KNOWS_MS_MAX) this.#options.withhold(segment, decidedIndex);
-      if (waitedMs >= LEADER_GONE_MS_MAX) {
+      if (waitedMs >= LEADER_GONE_MS_MAX + metadata.state.leaseExtensionMs) {
         const why = `its former leader, node ${segment.leader.nodeId}, is up and has not heard of the recovery yet`;
         throw new WalrusError('CONFLICT', `Cannot recover segment ${segment.segmentId}: ${why}`);
       }

@@ -320,7 +320,7 @@ export class QueueRouter {
     request: Request,
   ): Promise<Response> {
     const { clock, parts } = this.#context;
-    const deadlineMs = clock.monotonicMs() + STORE_MS_MAX;
+    const deadlineMs = clock.monotonicMs() + STORE_MS_MAX + parts.starvation.ownGraceMs;
     for (;;) {
       if (this.#router.metadata.shares.get(request) === undefined) {
         await this.#router.findPartition(request);

@@ -71,7 +71,7 @@ export class ShareStore {
    */
   async write(update: Update): Promise<ShareProgress | null> {
     const { clock, parts } = this.#context;
-    const deadlineMs = clock.monotonicMs() + STORE_MS_MAX;
+    const deadlineMs = clock.monotonicMs() + STORE_MS_MAX + parts.starvation.ownGraceMs;
     for (;;) {
       await this.#batcher.submit(update).catch(() => null); // the metadata shows the outcome
       const stored = parts.metadata.state.shares.get(update);

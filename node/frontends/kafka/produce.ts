@@ -38,9 +38,12 @@ type Partition = NonNullable<Topic['partitionResponses']>[number];
  */
 const VALID_ACKS: readonly number[] = [0, 1, -1];
 /**
- * Kafka applies a request's timeout only with `acks=all`. Other batches wait at least this long.
+ * Kafka applies a request's timeout only with `acks=all`. Once they have a leader, other batches
+ * wait at least this long.
  */
 const TIMEOUT_MS_MIN = 30_000;
+/** A timeout that Kafka would ignore can be tiny. It must not fail a batch at every rollover. */
+const LEADER_WAIT_MS_MIN = 250;
 
 /** Whether the batches can be appended at once: their partitions and transaction are known here. */
 export function isReady(request: Request, { node }: Services): boolean {
@@ -263,6 +266,8 @@ function store(
     // `min.insync.replicas` applies only to `acks=all`.
     acks: acks === -1 ? 'quorum' : writer.majorityAcks,
     timeoutMs: Math.max(timeoutMs, acks === -1 ? 0 : TIMEOUT_MS_MIN),
+    // Most clients send their own timeout, and retry after it. With `acks=0` they never retry.
+    leaderWaitMs: acks !== 0 && timeoutMs > 0 ? Math.max(timeoutMs, LEADER_WAIT_MS_MIN) : undefined,
   };
   const hasNoProducerId = batches.length >= BATCH_HEADER_BYTES && producerIdOf(batches, 0) < 0;
   if (hasNoProducerId)

@@ -22,7 +22,7 @@ const TIMEOUT_MS_MAX = 600_000;
 const LOOKUP_RETRY_MS = 50;
 
 export interface ProduceCall
-  extends Omit<ProduceRequest, 'acks'>, Pick<Append, 'isKafka'>, Destination {
+  extends Omit<ProduceRequest, 'acks'>, Pick<Append, 'isKafka' | 'leaderWaitMs'>, Destination {
   readonly acks: RequestedAcks;
 }
 
@@ -123,14 +123,15 @@ export class Appender {
   }
 
   /**
-   * Waits until the partition is known here. A batch without a producer id waits for its whole
-   * timeout, as in the queue: after an early rejection, later batches would overtake its retry.
+   * Waits until the partition is known here. A batch without a producer id waits as long as it
+   * may, as in the queue: after an early rejection, later batches would overtake its retry.
    */
   async #findPartition(request: ProduceCall): Promise<void> {
     const { batches: bytes } = request;
     const { clock } = this.#context;
     const mayRetry = bytes.length < BATCH_HEADER_BYTES || producerIdOf(bytes, 0) >= 0;
-    const deadlineMs = clock.monotonicMs() + (mayRetry ? 0 : timeoutOf(request));
+    const waitMs = Math.min(request.leaderWaitMs ?? Infinity, timeoutOf(request));
+    const deadlineMs = clock.monotonicMs() + (mayRetry ? 0 : waitMs);
     for (;;) {
       const error = await this.#router.findPartition(request).then(() => null, asWalrusError);
       if (error === null) return;
@@ -145,7 +146,7 @@ export class Appender {
     admitted: readonly Uint8Array[],
     onProduced: OnProduced,
   ): void {
-    const { topic, partition, acks, isKafka = false } = request;
+    const { topic, partition, acks, leaderWaitMs, isKafka = false } = request;
     const timeoutMs = timeoutOf(request);
     const batches = new Array<StoredBatch>(admitted.length);
     // The first failure is the cause of the later ones.
@@ -163,7 +164,7 @@ export class Appender {
           this.#router.knownTopic(topic)?.partitions[partition]?.logStartOffset ?? offset(0);
         onProduced(failure === null ? { batches, logStartOffset } : toldAtEnd(failure, isInDoubt));
       };
-      this.#queues.append(request, { batch, acks, timeoutMs, isKafka, done });
+      this.#queues.append(request, { batch, acks, timeoutMs, leaderWaitMs, isKafka, done });
     });
   }
 }

@@ -22,7 +22,7 @@ import type { OnProduced } from './appender.ts';
 import { FlushRequests } from './flushRequests.ts';
 import { DISAGREEMENT_MS_MAX, LeaderHistory } from './leaderHistory.ts';
 import type { Tenure } from './leaderHistory.ts';
-import { releasedError } from './stall.ts';
+import { notServed, releasedError } from './stall.ts';
 
 /** A flush first waits for batches that were sent just before the one that has caused it. */
 const TRANSIT_MS = 5;
@@ -84,7 +84,13 @@ export interface Origin {
 interface Passage extends PartitionName, Origin {
   /** Valid during the call only. */
   readonly batches: Uint8Array;
-  readonly append: (batches: Uint8Array, done: OnProduced) => void;
+  /** How long the batches may wait for a leader, which includes its handover (O10). */
+  readonly leaderWaitMs?: number | undefined;
+  readonly append: (
+    batches: Uint8Array,
+    leaderWaitMs: number | undefined,
+    done: OnProduced,
+  ) => void;
 }
 
 export class Handovers {
@@ -149,9 +155,15 @@ export class Handovers {
       this.#enqueue(inflow, passage, decided);
       return;
     }
-    const held = { ...passage, batches: passage.batches.slice() };
+    const { clock } = this.#context;
+    const batches = passage.batches.slice();
+    const deadlineMs = clock.monotonicMs() + (passage.leaderWaitMs ?? Infinity);
     lane.gate
-      .then((error) => (error === null ? this.#enqueue(inflow, held, decided) : decided(error)))
+      .then((error) => {
+        const leaderWaitMs = deadlineMs - clock.monotonicMs();
+        if (error !== null || leaderWaitMs <= 0) decided(error ?? notServed(passage, null));
+        else this.#enqueue(inflow, { ...passage, batches, leaderWaitMs }, decided);
+      })
       .catch((bug: unknown) => this.#context.onBug(bug));
   }
 
@@ -166,7 +178,7 @@ export class Handovers {
   #append(passage: Passage, done: OnProduced): void {
     const isReleased = passage.readMs <= this.#queues.releasedMs;
     if (isReleased) done(releasedError(passage));
-    else passage.append(passage.batches, done);
+    else passage.append(passage.batches, passage.leaderWaitMs, done);
   }
 
   #newLane({ lanes }: Inflow, connection: ProducerConnection): Lane {

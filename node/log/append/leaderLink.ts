@@ -1,8 +1,10 @@
 /** How batches reach the leader of one segment: in this process, or on another node. */
+import { supports } from '../../../base/cluster/features.ts';
 import { WalrusError, isWalrusError } from '../../../base/errors.ts';
+import { inVersion } from '../../../protocol/client/codec.ts';
 import { ORDERED_APPEND } from '../../../protocol/peer/forwarding.ts';
-import type { OrderedAppend } from '../../../protocol/peer/forwarding.ts';
-import type { PeerRpc } from '../../peers/types.ts';
+import type { BatchVerdict, OrderedAppend } from '../../../protocol/peer/forwarding.ts';
+import type { NodeParts } from '../../start/nodeParts.ts';
 import type { SegmentRecord } from '../../state/types.ts';
 import type { QueuedBatch } from './queuedBatch.ts';
 import type { OnVerdict } from './leaderAppend.ts';
@@ -29,14 +31,16 @@ export interface LeaderLink {
   timeoutError(segment: SegmentRecord, batch: QueuedBatch): WalrusError;
 }
 
+type LinkParts = Pick<NodeParts, 'rpc' | 'metadata'>;
+
 export class RemoteLink implements LeaderLink {
   readonly graceMs = RESPONSE_EXTRA_MS;
-  readonly #rpc: PeerRpc;
+  readonly #parts: LinkParts;
   readonly #address: string;
   #isProbing = false;
 
-  constructor(rpc: PeerRpc, address: string) {
-    this.#rpc = rpc;
+  constructor(parts: LinkParts, address: string) {
+    this.#parts = parts;
     this.#address = address;
   }
 
@@ -53,7 +57,7 @@ export class RemoteLink implements LeaderLink {
   send({ shared }: QueuedBatch, requestOf: () => OrderedAppend, done: OnVerdict): void {
     const request = requestOf();
     const timeoutMs = request.timeoutMs + RESPONSE_EXTRA_MS;
-    const response = this.#rpc.call(this.#address, ORDERED_APPEND, request, timeoutMs);
+    const response = this.#call(request, timeoutMs);
     shared.retain(); // without a response, a socket may still be sending it
     response.then(
       (verdict) => {
@@ -71,7 +75,7 @@ export class RemoteLink implements LeaderLink {
   probe(request: OrderedAppend, done: OnVerdict): void {
     if (this.#isProbing) return;
     this.#isProbing = true;
-    this.#rpc.call(this.#address, ORDERED_APPEND, request, PROBE_TIMEOUT_MS).then(
+    this.#call(request, PROBE_TIMEOUT_MS).then(
       (verdict) => {
         this.#isProbing = false;
         done(verdict);
@@ -81,5 +85,12 @@ export class RemoteLink implements LeaderLink {
         if (!isWalrusError(error)) throw error;
       },
     );
+  }
+
+  #call(request: OrderedAppend, timeoutMs: number): Promise<BatchVerdict> {
+    const { rpc, metadata } = this.#parts;
+    const hasHold = supports(metadata.state, 'leaderWaits');
+    const api = hasHold ? ORDERED_APPEND : inVersion(ORDERED_APPEND, 0);
+    return rpc.call(this.#address, api, request, timeoutMs);
   }
 }

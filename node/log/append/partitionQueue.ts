@@ -56,6 +56,8 @@ export class PartitionQueue {
   #failure: WalrusError | null = null;
   /** Since when the open segment has been seen without a quorum. */
   #noQuorumMs: number | null = null;
+  /** Whether batches have found no leader, or were cut off, since one was last stored. */
+  #isLeaderless = false;
   #isAdvancing = false;
   /** Kafka's batches that had arrived by then are not sent any more. */
   #releasedMs = -Infinity;
@@ -83,6 +85,7 @@ export class PartitionQueue {
   }
 
   add(batch: QueuedBatch): void {
+    if (this.isIdle) this.#isLeaderless = false;
     this.#waiting.push(batch);
     this.#reject(this.#outage(batch.arrivedMs));
     this.advance();
@@ -118,10 +121,8 @@ export class PartitionQueue {
   }
 
   #sendNext(): boolean {
-    if (this.#run?.isCutOff === true && !this.#run.isUndecided) {
-      const cutOff = this.#run.end();
-      if (cutOff.length > 0) this.#waiting = cutOff.concat(this.#waiting);
-    }
+    this.#takeBackCutOff();
+    this.#expireIfOverdue();
     const next = this.#waiting[0];
     if (next === undefined) return false;
     if (next.isKafka && next.arrivedMs <= this.#releasedMs) {
@@ -130,13 +131,33 @@ export class PartitionQueue {
       return true;
     }
     // Once sent, it could not be rejected any more.
-    if (this.#noQuorumMs !== null && needsQuorum(next)) return false;
-    const run = this.#currentRun();
-    if (run?.accepts(next) !== true) return false;
+    const run = this.#noQuorumMs !== null && needsQuorum(next) ? null : this.#currentRun();
+    if (run?.accepts(next) !== true) {
+      this.#isLeaderless ||= run?.isUndecided !== true;
+      return false;
+    }
     this.#waiting.shift();
     next.noteProgress(this.#progressMs);
     run.send(next);
     return true;
+  }
+
+  get #nowMs(): number {
+    return this.#services.context.clock.monotonicMs();
+  }
+
+  #takeBackCutOff(): void {
+    if (this.#run?.isCutOff !== true || this.#run.isUndecided) return;
+    const cutOff = this.#run.end();
+    if (cutOff.length === 0) return;
+    this.#waiting = cutOff.concat(this.#waiting);
+    this.#isLeaderless = true;
+  }
+
+  /** O10. A leader may appear before the next tick, above all on a starved node. */
+  #expireIfOverdue(): void {
+    const next = this.#isLeaderless ? this.#waiting[0] : undefined;
+    if (next !== undefined && this.#nowMs >= next.leaderDeadlineMs) this.#expire(this.#nowMs);
   }
 
   /** The run to the open segment; null while there can be none. */
@@ -161,15 +182,16 @@ export class PartitionQueue {
   /** @param failed - The previous run, if the same segment has cut it off. */
   #begin(leadership: Leadership, failed: RunSender | null): RunSender {
     const { context, nextRun } = this.#services;
-    const { rpc, identity } = context.parts;
+    const { identity, starvation } = context.parts;
     this.#hasBackedOff = false;
     this.#replacedMs = null;
     this.#run = new RunSender({
       clock: context.clock,
+      starvation,
       link:
         failed?.link ??
         (leadership.type === 'There'
-          ? new RemoteLink(rpc, leadership.address)
+          ? new RemoteLink(context.parts, leadership.address)
           : new LocalLink(context, leadership.segment, this)),
       segment: leadership.segment,
       sender: identity,
@@ -184,7 +206,8 @@ export class PartitionQueue {
     if (verdict.type === 'CutOff') this.#failure = lastingFailure(this.#failure, verdict.error);
     if (verdict.type === 'Stored') {
       this.#failure = null;
-      this.#progressMs = this.#services.context.clock.monotonicMs();
+      this.#isLeaderless = false;
+      this.#progressMs = this.#nowMs;
     }
     this.advance();
   }
@@ -236,7 +259,8 @@ export class PartitionQueue {
     const expired: QueuedBatch[] = [];
     this.#waiting = this.#waiting.filter((batch) => {
       batch.noteProgress(this.#progressMs);
-      const { isIdempotent, producerId, deadlineMs, arrivedMs } = batch;
+      const { isIdempotent, producerId, arrivedMs } = batch;
+      const deadlineMs = this.#isLeaderless ? batch.leaderDeadlineMs : batch.deadlineMs;
       const mayRetry =
         (isIdempotent ? isStalled : needsOperator) && nowMs - arrivedMs >= STALL_MS_MAX;
       if (nowMs < deadlineMs && !mayRetry && !producerIds.has(producerId)) return true;

@@ -13,6 +13,8 @@ export interface Append {
   readonly batch: Uint8Array;
   readonly acks: OrderedAppend['acks'];
   readonly timeoutMs: number;
+  /** How much of the timeout it may wait for a leader; by default, all of it. */
+  readonly leaderWaitMs?: number | undefined;
   /** It comes from a Kafka client. */
   readonly isKafka?: boolean;
   readonly done: AppendDone;
@@ -39,12 +41,13 @@ export class QueuedBatch {
   /** When its last attempt began; -1 before the first. */
   sentMs = -1;
   readonly timeoutMs: number;
+  readonly #leaderWaitMs: number;
   readonly #pool: BufferPool;
   readonly #done: AppendDone;
   readonly #onStored: () => void;
 
   constructor(
-    { batch, acks, timeoutMs, isKafka, done }: Append,
+    { batch, acks, timeoutMs, leaderWaitMs = timeoutMs, isKafka, done }: Append,
     { pool, nowMs, onStored }: Arrival,
   ) {
     this.#pool = pool;
@@ -52,6 +55,7 @@ export class QueuedBatch {
     this.#done = done;
     this.#onStored = onStored;
     this.timeoutMs = timeoutMs;
+    this.#leaderWaitMs = Math.min(leaderWaitMs, timeoutMs);
     this.acks = acks;
     this.producerId = producerIdOf(batch, 0);
     this.arrivedMs = nowMs;
@@ -61,6 +65,11 @@ export class QueuedBatch {
 
   get bytes(): Uint8Array {
     return this.shared.bytes;
+  }
+
+  /** Its producer may have sent it again by then, so it waits no longer for a leader (O10). */
+  get leaderDeadlineMs(): number {
+    return this.deadlineMs - this.timeoutMs + this.#leaderWaitMs;
   }
 
   /** A leader changes a batch in place, and an earlier attempt's bytes may still be in a socket. */

@@ -92,7 +92,8 @@ export class RunReceiver {
     if (slot.held === null) return;
     slot.held = { ...request, batch: request.batch.slice() };
     const { clock, parts } = this.#context;
-    slot.timer = clock.setTimer(Math.min(request.timeoutMs, STALL_MS_MAX), () => {
+    const holdMs = Math.min(request.holdMs ?? request.timeoutMs, STALL_MS_MAX);
+    slot.timer = clock.setTimer(holdMs, () => {
       this.cutOff(notServed(this.id, parts.segments.obstacleOf(this.id)));
     });
   }

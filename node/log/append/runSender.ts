@@ -42,6 +42,7 @@ interface Sent {
 
 export interface RunSenderOptions {
   readonly clock: Clock;
+  readonly starvation: { readonly ownGraceMs: number };
   readonly link: LeaderLink;
   readonly segment: SegmentRecord;
   readonly sender: Boot;
@@ -137,6 +138,7 @@ export class RunSender {
       settledBelow: this.#sent[0]?.index ?? index,
       acks: batch.acks,
       timeoutMs: Math.max(1, Math.round(batch.deadlineMs - sentMs)),
+      holdMs: Math.max(1, Math.round(batch.leaderDeadlineMs - sentMs)),
       batch: bytes,
     };
   }
@@ -171,8 +173,9 @@ export class RunSender {
 
   /** Fails the batches whose timeout has passed, and probes for an overdue verdict. */
   tick(nowMs: number, aliveNodeIds: ReadonlySet<number>): void {
+    const graceMs = this.link.graceMs + this.#options.starvation.ownGraceMs;
     const isOverdue = ({ batch, isSettled }: Sent): boolean =>
-      !isSettled && nowMs >= batch.deadlineMs + this.link.graceMs;
+      !isSettled && nowMs >= batch.deadlineMs + graceMs;
     for (const sent of this.#sent.filter(isOverdue)) this.#giveUp(sent);
     // The seal decides for a dead leader. A node that has just started knows of nobody.
     if (aliveNodeIds.size === 0 || aliveNodeIds.has(this.segment.leader.nodeId)) this.#probe();
@@ -184,7 +187,8 @@ export class RunSender {
     const afterMs =
       (PROBE_AFTER_MS + first.batch.bytes.length / PROBE_BYTES_PER_MS) *
       (1 + Math.min(this.failedCount, PROBE_BACKOFF_MAX));
-    if (this.#options.clock.monotonicMs() - first.sentMs < afterMs) return;
+    const { clock, starvation } = this.#options;
+    if (clock.monotonicMs() - first.sentMs < afterMs + starvation.ownGraceMs) return;
     this.link.probe?.(this.#requestOf(first, NO_BATCH), (verdict) => {
       this.#decide(first, verdict);
       if (this.isUndecided) this.#probe();

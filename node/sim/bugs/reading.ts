@@ -178,6 +178,27 @@ export const READING_BUGS: readonly PlantedBug[] = [
     ],
   },
   {
+    name: 'ExtensionNotInherited',
+    rule: 'GET',
+    what: "a new metadata leader does not wait for the former one's extended leases",
+    focus: 'starvedCluster',
+    foundBy: ['SharedCursor'],
+    seeds: 60,
+    knownSeed: 4,
+    changes: [
+      {
+        file: 'node/controller/liveness/sessions.ts',
+        find: 'const extendedMs = atMs + metadata.leaseExtensionMs;',
+        replace: 'const extendedMs = atMs;',
+      },
+      {
+        file: 'node/controller/liveness/sessions.ts',
+        find: 'this.#begunMs + metadata.leaseExtensionMs;',
+        replace: 'this.#begunMs;',
+      },
+    ],
+  },
+  {
     name: 'ReplacedUnaware',
     rule: 'GET',
     what: 'a live leader with a valid lease is replaced before it knows',

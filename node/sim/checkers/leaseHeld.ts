@@ -47,8 +47,8 @@ function followLease({ clock, leaseMs }: WatchedNode, { rpc }: NodeParts): () =>
     const sentMs = clock.monotonicMs();
     const answer = await call(address, api, request, timeoutMs);
     if (api.apiKey === HEARTBEAT.apiKey) {
-      const { isRegistered } = answer as HeartbeatResponse;
-      if (isRegistered) freshUntilMs = Math.max(freshUntilMs, sentMs + leaseMs);
+      const { isRegistered, extensionMs = 0 } = answer as HeartbeatResponse;
+      if (isRegistered) freshUntilMs = Math.max(freshUntilMs, sentMs + leaseMs + extensionMs);
     }
     return answer;
   };

@@ -24,6 +24,7 @@ import {
   LEVEL_4_VERSION,
   LEVEL_9_VERSION,
   LEVEL_10_VERSION,
+  LEVEL_11_VERSION,
 } from './snapshotVersions.ts';
 import { QUOTAS } from '../storageQuotas.ts';
 
@@ -38,6 +39,7 @@ const STORAGE_QUOTAS = since(LEVEL_9_VERSION, QUOTAS, []);
 const NEXT_SCHEMA_ID = since(LEVEL_9_VERSION, u32, 1);
 const ACCESS_MODE = since(LEVEL_10_VERSION, u32, 0);
 const STORED_TEAMS = since(LEVEL_10_VERSION, TEAMS, []);
+const LEASE_EXTENSION = since(LEVEL_11_VERSION, u32, 0);
 const LEAVING = struct({ nodeId: NODE_ID, sinceMs: u64 });
 
 /** Orders by code unit or number, which is the same on every machine. */
@@ -78,6 +80,7 @@ export function writeCluster(writer: ByteWriter, state: MutableMetadata, version
   NEXT_SCHEMA_ID.write(writer, state.schemas.nextId, version);
   ACCESS_MODE.write(writer, state.accessMode, version);
   STORED_TEAMS.write(writer, state.teams, version);
+  LEASE_EXTENSION.write(writer, state.leaseExtensionMs, version);
 }
 
 export function readCluster(
@@ -112,6 +115,7 @@ export function readCluster(
     state.schemas.nextId = NEXT_SCHEMA_ID.read(reader, version);
     state.accessMode = ACCESS_MODE.read(reader, version);
     state.teams = STORED_TEAMS.read(reader, version);
+    state.leaseExtensionMs = LEASE_EXTENSION.read(reader, version);
   }
   return nextSegmentId;
 }

@@ -103,6 +103,7 @@ describe('encodeCommand() and decodeCommand()', () => {
       MoveSchemaIds: 196,
       SetTeams: 225,
       DetachAncestor: 226,
+      SetLeaseExtension: 230,
       RestoreReplicas: 60,
       StopAwaiting: 61,
       StartShares: 75,

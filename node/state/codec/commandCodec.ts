@@ -128,6 +128,7 @@ export const COMMAND_NUMBERS = {
   MoveSchemaIds: 196,
   SetTeams: 225,
   DetachAncestor: 226,
+  SetLeaseExtension: 230,
 } as const satisfies Record<CommandType, number>;
 
 const TYPES_BY_NUMBER: ReadonlyMap<number, CommandType> = new Map(

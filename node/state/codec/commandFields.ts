@@ -244,5 +244,6 @@ export const COMMAND_FIELDS: {
   SetAvailability: struct(AVAILABILITY_FIELDS),
   SetZone: struct({ nodeId: NODE_ID, zone: text }),
   SetCapacity: struct({ heapBytes: u64 }),
+  SetLeaseExtension: struct({ extensionMs: u32 }),
   Transact: struct({ steps: list(STEP), nowMs: u64 }),
 };

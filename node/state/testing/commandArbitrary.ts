@@ -453,6 +453,7 @@ const BY_TYPE: { readonly [T in CommandType]: fc.Arbitrary<Command> } = {
     values: fc.array(fc.record({ name: text, value: u64 })),
   }),
   SetCapacity: fc.record({ ...typed('SetCapacity'), heapBytes: u64 }),
+  SetLeaseExtension: fc.record({ ...typed('SetLeaseExtension'), extensionMs: u32 }),
   ...SHARE_ARBITRARIES,
   Transact: fc.record({
     ...typed('Transact'),

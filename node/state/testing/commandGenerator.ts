@@ -589,6 +589,10 @@ const MAKERS: {
     1,
     ({ random }) => ({ type: 'SetCapacity', heapBytes: 2 ** between(random, 28, 33) }),
   ],
+  SetLeaseExtension: [
+    1,
+    ({ random }) => ({ type: 'SetLeaseExtension', extensionMs: between(random, 0, 5000) }),
+  ],
 };
 
 /** The kinds of command that are generated. */
