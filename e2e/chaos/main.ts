@@ -20,6 +20,7 @@ import { runFailover, showFailover } from './scenarioFailover.ts';
 import { runFaults } from './scenarioFaults.ts';
 import type { FaultPlace } from './scenarioFaults.ts';
 import { runFile, showFile } from './scenarioFile.ts';
+import { runStarved, showStarved } from './scenarioStarved.ts';
 import { SmallDisk, enterMountNamespace } from '../launcher/smallDisk.ts';
 import { runUnwell } from './unwell/scenario.ts';
 import { releasedCommand } from './upgrade.ts';
@@ -61,6 +62,10 @@ async function runScenario(
     case 'bank': {
       const report = await runBank(cluster, options, say);
       return { ok: report.ok, report, text: showBank(report) };
+    }
+    case 'starved': {
+      const report = await runStarved(cluster, options, say);
+      return { ok: report.ok, report, text: showStarved(report) };
     }
     case 'soak': {
       const report = await runSoak(cluster, { seconds: options.seconds, directory, say });
@@ -119,7 +124,8 @@ async function main(given: LocalOptions): Promise<boolean> {
     command,
     settings: [
       ['--max-segment-entries', String(options.maxSegmentEntries)],
-      ['--scrub-interval', '2s'], // so that rot is found within the run
+      // So that rot is found within the run. A starved node has no CPU for that.
+      options.scenario === 'starved' ? [] : ['--scrub-interval', '2s'],
       options.scenario === 'soak' ? prepareSoak(directory) : [],
     ].flat(),
     spareCount: Number(extras.includes('decommission')),

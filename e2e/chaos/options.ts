@@ -5,7 +5,15 @@ import type { Extra } from './plan.ts';
 import { FAULT_NAMES, faultOf } from './unwell/faults.ts';
 import type { Fault } from './unwell/faults.ts';
 
-export const SCENARIOS = ['faults', 'failover', 'file', 'soak', 'bank', 'unwell'] as const;
+export const SCENARIOS = [
+  'faults',
+  'failover',
+  'file',
+  'soak',
+  'bank',
+  'starved',
+  'unwell',
+] as const;
 export type Scenario = (typeof SCENARIOS)[number];
 
 export interface ChaosOptions {
@@ -28,6 +36,8 @@ export interface ChaosOptions {
   readonly kills: number;
   /** The size of the file in the scenario `file`. */
   readonly megabytes: number;
+  /** The share of a core that each node has in the scenario `starved`. */
+  readonly cpuPercent: number;
   /** Of the scenario `unwell`, in which `seconds` is the length of each. */
   readonly faults: readonly Fault[];
   /** That scenario runs Kafka instead. */
@@ -45,7 +55,9 @@ export const USAGE = `npm run chaos -- [options]: real processes, real faults, e
   --seed N                 the faults are drawn from it; default: the time
   --scenario NAME          faults (default), failover (kills leaders, measures), file (a file through walrus),
                            soak (clients come and go; memory, descriptors and disk use must level off),
-                           bank (transfers in transactions), unwell (one host half works; needs root on Linux)
+                           bank (transfers in transactions), and with root on Linux: starved (every node has a
+                           CPU quota, and one is killed), unwell (one host half works)
+  --cpu-percent N          of --scenario starved: each node's share of a core, default 5
   --faults KIND[,KIND]     of --scenario unwell, default all; KIND:leader hits the metadata leader:
                            ${FAULT_NAMES.join(', ')}
   --kafka                  of --scenario unwell: measures Apache Kafka instead
@@ -65,6 +77,7 @@ const SECONDS: Readonly<Record<Scenario, number>> = {
   file: 60,
   soak: 3600,
   bank: 60,
+  starved: 90,
   unwell: 30,
 };
 /** A fault must outlast the time to settle, and leave enough records for a p99. */
@@ -118,6 +131,7 @@ export function parseOptions(argv: readonly string[], nowMs: number): ChaosOptio
         'max-segment-entries': { type: 'string', default: '2000' },
         kills: { type: 'string', default: '20' },
         megabytes: { type: 'string', default: '100' },
+        'cpu-percent': { type: 'string', default: '5' },
         'data-dir': { type: 'string' },
         faults: { type: 'string' },
         kafka: { type: 'boolean', default: false },
@@ -156,6 +170,7 @@ export function parseOptions(argv: readonly string[], nowMs: number): ChaosOptio
     maxSegmentEntries: whole('max-segment-entries', values['max-segment-entries'], 10, 1e9),
     kills: whole('kills', values.kills, 1, 1000),
     megabytes: whole('megabytes', values.megabytes, 1, 10_000),
+    cpuPercent: whole('cpu-percent', values['cpu-percent'], 1, 100),
     dataDir: values['data-dir'],
     keep: values.keep,
     json: values.json,

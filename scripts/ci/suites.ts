@@ -137,6 +137,9 @@ export const VERIFY: readonly VerifiedSuite[] = [
     row('chaos/bank', 2, 'npm run chaos -- --scenario bank --seed 1'),
     row('chaos/failover', 3, 'npm run chaos -- --scenario failover --seed 1'),
     row('chaos/file', 2, 'npm run chaos -- --scenario file --seed 1'),
+    row('chaos/starved', 4, 'npm run chaos -- --scenario starved --seed 1', {
+      needs: 'namespaces',
+    }),
     row('chaos/unwell', 10, 'npm run chaos -- --scenario unwell --seed 1', { needs: 'namespaces' }),
     row('chaos/soak', 16, 'npm run chaos -- --scenario soak --seed 1 --seconds 900'),
     row('tiering/s3', 2, 'npm run e2e:tiering'),
