@@ -1,6 +1,7 @@
 /** A cluster that gets too little CPU slows down, and keeps its leaders. */
 import { expect, test } from '@jest/globals';
 import { SeededRandom } from '../../../base/system/random.ts';
+import { MESSAGE_KIND } from '../../../protocol/peer/envelope.ts';
 import { GRACE_MS_MAX } from '../../peers/starvation.ts';
 import { type Machine, SIM_TIMING } from '../../sim/simCluster.ts';
 import { metadataOf, termOf } from '../../sim/stage.ts';
@@ -107,15 +108,18 @@ test('nodes whose heartbeats take longer than a lease still have one', async () 
   }
 });
 
-test('a starved cluster recovers the segments of a dead node at the first attempt', async () => {
+test('a starved cluster recovers the segments of a dead node, although a fence takes seconds', async () => {
   const { scenario } = await startStarved();
   const { cluster } = scenario;
-  const victim = scenario.metadataLeader();
+  const [victim] = scenario.running().filter((one) => one !== scenario.metadataLeader());
   const led = [...metadataOf(cluster)!.segments.values()].filter(
-    ({ leader }) => leader.nodeId === victim.nodeId,
+    ({ leader }) => leader.nodeId === victim!.nodeId,
   );
   expect(led).not.toEqual([]);
-  cluster.kill(victim);
+  const late = { slowKind: MESSAGE_KIND.RPC_RESPONSE, slowProbability: 1, slowMs: 3000 };
+  const slowTo = scenario.metadataLeader().address;
+  cluster.network.faults = { ...cluster.network.faults, ...late, slowTo };
+  cluster.kill(victim!);
   const recovered = () => led.map(({ segmentId }) => metadataOf(cluster)?.segments.get(segmentId));
   await cluster.runUntil(() => recovered().every((each) => each?.state === 'SEALED'), 30_000);
   expect(recovered().map((each) => each?.epoch)).toEqual(led.map(() => 1));

@@ -13,7 +13,8 @@ import { reachLevel } from '../../sim/versionScenarios.ts';
 import { unsealedSegment } from '../../state/queries.ts';
 
 const TIMEOUT_MS = 500;
-const OUTAGE_MS = 2600;
+/** Less than a leader would hold a forwarded batch without a timeout. */
+const OUTAGE_MS = 2000;
 
 async function start() {
   const cluster = new SimCluster({ seed: 1, nodeCount: 3 });
