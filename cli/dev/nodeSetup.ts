@@ -12,6 +12,8 @@ export type SettingValues = {
 
 /** They apply where the user sets nothing. */
 const DEVELOPMENT_DEFAULTS: SettingValues = {
+  // Also in a container, where the node listens beyond loopback.
+  accessControl: 'off',
   autoCreateTopics: true,
   httpApi: true,
   schemaRegistry: true,

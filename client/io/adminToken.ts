@@ -6,6 +6,10 @@ import { readUserTextSync } from './userText.ts';
 
 /** A rotation needs two. */
 const TOKEN_COUNT_MAX = 4;
+/** 128 bits in hex digits. A title, or the rest of a wrapped line, is shorter. */
+const TOKEN_LENGTH_MIN = 32;
+/** Fewer make a rule under a title, or a placeholder. Of 32 random hex digits, 1 in 10^12 has fewer. */
+const DISTINCT_CHARACTERS_MIN = 6;
 
 /**
  * The header of a request to the admin API. The file is read each time, so that a new token needs
@@ -23,7 +27,7 @@ export function adminTokenHeader(env = process.env): Readonly<Record<string, str
 
 /**
  * Reads a file with one token on each line. Nodes accept all of them, and clients send the first.
- * A line that starts with `#` is a comment, which must not pass for a token.
+ * A line that starts with `#` is a comment. Any other line that is no secret makes the file unusable.
  * @throws {WalrusError} INVALID_CONFIG
  */
 export function readAdminTokens(file: string): readonly [string, ...string[]] {
@@ -41,10 +45,26 @@ export function readAdminTokens(file: string): readonly [string, ...string[]] {
   const [first, ...others] = parseAdminTokens(text);
   if (first === undefined) return fail('it has only comments; a token cannot start with #');
   if (others.length >= TOKEN_COUNT_MAX) return fail(`it has more than ${TOKEN_COUNT_MAX} tokens`);
-  return [first, ...others];
+  const tokens = [first, ...others] as const;
+  const weak = tokens.find((token) => !isSecret(token));
+  if (weak === undefined) return tokens;
+  // The message reaches clients of the admin API, so it does not show the line.
+  const line = text.split('\n').findIndex((each) => each.trim() === weak) + 1;
+  return fail(
+    `line ${line} is neither a # comment nor a token of at least ${TOKEN_LENGTH_MIN} random ` +
+      'characters without spaces, such as that of `openssl rand -hex 32`',
+  );
 }
 
-/** Returns the tokens in the text of such a file. */
+function isSecret(token: string): boolean {
+  return (
+    token.length >= TOKEN_LENGTH_MIN &&
+    !/\s/.test(token) &&
+    new Set(token).size >= DISTINCT_CHARACTERS_MIN
+  );
+}
+
+/** Returns the lines of such a file that are meant as tokens, without checking them. */
 export function parseAdminTokens(text: string): string[] {
   return text
     .split('\n')

@@ -5,7 +5,7 @@ import * as path from 'node:path';
 import { afterAll, describe, expect, test } from '@jest/globals';
 import { passwordIn } from '../../cli/input/newPassword.ts';
 import { parseProperties } from '../../cli/mirror/properties.ts';
-import { adminTokenHeader, readAdminTokens } from './adminToken.ts';
+import { adminTokenHeader } from './adminToken.ts';
 import { USER_FILE_BYTES_MAX } from './userFile.ts';
 import { readUserText, readUserTextSync } from './userText.ts';
 
@@ -27,8 +27,9 @@ test.each<[string, (line: string) => Buffer]>([
   ['UTF-16BE', (line) => Buffer.from(`\uFEFF${line}\r\n`, 'utf16le').swap16()],
 ])('passwords, tokens and properties are read from a file with %s', (_, save) => {
   expect(passwordIn(fileWith(save(' pass wört ')), false)).toBe(' pass wört ');
-  expect(adminTokenHeader({ WALRUS_ADMIN_TOKEN_FILE: fileWith(save('token')) })).toEqual({
-    'x-walrus-admin-token': 'token',
+  const token = '5be1c07a93d24f68b0a7e3c19d4f2a86';
+  expect(adminTokenHeader({ WALRUS_ADMIN_TOKEN_FILE: fileWith(save(token)) })).toEqual({
+    'x-walrus-admin-token': token,
   });
   expect(parseProperties(save('sasl.password=wört'))).toMatchObject([{ value: 'wört' }]);
 });
@@ -40,11 +41,6 @@ test('a password that would be misread is an error', () => {
     expect(() => passwordIn(fileWith(bytes), false)).toThrow('save it in UTF-8');
     expect(() => parseProperties(bytes)).toThrow('save it in UTF-8');
   }
-});
-
-test('a comment in a token file is no token', () => {
-  expect(readAdminTokens(fileWith('# admin token\nnew#1\n  #old\n'))).toEqual(['new#1']);
-  expect(() => readAdminTokens(fileWith('# admin token\n'))).toThrow('only comments');
 });
 
 describe.each<[string, (file: string) => Promise<string>]>([

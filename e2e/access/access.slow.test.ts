@@ -8,6 +8,7 @@ import { connect, connectText } from '../../client/index.ts';
 import { TestIssuer } from '../../node/io/oidc/testing/testIssuer.ts';
 import { waitFor } from '../../scripts/tools/wait.ts';
 import { walrus } from '../cli/walrus.ts';
+import { TEST_ADMIN_TOKEN } from '../launcher/adminToken.ts';
 import { logWith } from '../launcher/logs.ts';
 import { createNode } from '../launcher/nodeProcess.ts';
 
@@ -34,7 +35,7 @@ test(
       return path.join(directory, name);
     };
     const passwordFile = fileOf('password', 'right\n');
-    const tokenFile = fileOf('token', 'token\n');
+    const tokenFile = fileOf('token', `${TEST_ADMIN_TOKEN}\n`);
     const wrongFile = fileOf('wrong', 'wrong\n');
     const auditFile = path.join(directory, 'audit.log');
 
@@ -126,7 +127,7 @@ test(
     const statusOf = async (headers: Record<string, string>): Promise<number> =>
       (await fetch(`http://127.0.0.1:${node.ports.http}/admin/v1/node`, { headers })).status;
     expect(await statusOf({})).toBe(403);
-    expect(await statusOf({ authorization: 'Bearer token' })).toBe(200);
+    expect(await statusOf({ authorization: `Bearer ${TEST_ADMIN_TOKEN}` })).toBe(200);
 
     const log = await logWith(
       () => fs.readFileSync(auditFile, 'utf8'),

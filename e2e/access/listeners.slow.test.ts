@@ -12,6 +12,7 @@ import { freePorts } from '../../base/testing/ports.ts';
 import { connect, connectText } from '../../client/index.ts';
 import { API_PATH } from '../../protocol/http/common.ts';
 import { waitFor } from '../../scripts/tools/wait.ts';
+import { TEST_ADMIN_TOKEN } from '../launcher/adminToken.ts';
 import type { NodeProcess } from '../launcher/nodeProcess.ts';
 import { createNode } from '../launcher/nodeProcess.ts';
 import { walrus } from '../cli/walrus.ts';
@@ -20,6 +21,7 @@ import { Wire } from '../kafka/wire.ts';
 const TEST_MS_MAX = 120_000;
 const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'walrus-listeners-'));
 const secret = path.join(directory, 'secret');
+const tokenFile = path.join(directory, 'token');
 const ca = makeCertificate({ name: 'ca' });
 const ADMIN = holder('/O=Acme/CN=admin');
 const ANN = `--user ann --password-file ${secret}`;
@@ -50,12 +52,13 @@ async function run(line: string, as = ADMIN, address = mtls): Promise<string> {
 
 beforeAll(async () => {
   fs.writeFileSync(secret, 'right');
+  fs.writeFileSync(tokenFile, TEST_ADMIN_TOKEN);
   node = await createNode(directory);
   const ports = await freePorts(2);
   [mtls = '', mesh = ''] = ports.map((port) => `127.0.0.1:${port}`);
   const flags = [
     holder('/CN=node', '127.0.0.1'),
-    `--access-control on --acl-semantics kafka --admin-token-file ${secret} --http-api`,
+    `--access-control on --acl-semantics kafka --admin-token-file ${tokenFile} --http-api`,
     '--client-authentication required --super-users "CN=admin,O=Acme" --tls-reserved-users ann',
     `--client-listeners mtls=${ports[0]},mesh=${ports[1]} --client-listener-addresses mtls=${mtls},mesh=${mesh}`,
     '--client-listener-settings mtls.clientTls=required,mtls.tlsClientCertificates=required,mesh.clientPlaintextCredentials=true',

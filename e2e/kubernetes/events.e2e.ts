@@ -179,7 +179,7 @@ test(
       '-p',
       'fs.readFileSync(process.env.WALRUS_ADMIN_TOKEN_FILE, "utf8").match(/.+/g).length',
     ];
-    const fresh = 'the new admin token of this test cluster';
+    const fresh = '9f2c41d07be3a8565c10e4fd72b9a3c8';
     const pods = await sea.uids();
     for (const tokens of [[await sea.kubectl(read), fresh], [fresh]]) {
       const patch = JSON.stringify({ stringData: { token: tokens.join('\n') } });

@@ -81,6 +81,7 @@ export class Stranger {
       join: `${this.#firstNode}:${PEER_PORT}`,
       'data-dir': '/data/node',
       'peer-host': ip,
+      'access-control': 'off',
     };
     const args = Object.entries(flags).map(([flag, value]) => `--${flag}=${value}`);
     return await this.#evaluate(RUN, [String(JOIN_MS), 'node', ...args]);

@@ -112,7 +112,7 @@ export class NodeProcess {
       ['--node-id', String(nodeId), '--data-dir', this.dataDir],
       ['--client-port', String(ports.client), '--peer-port', String(ports.peer)],
       ['--http-port', String(ports.http)],
-      host ? ['--client-host', host.ip, '--peer-host', host.ip, '--http-host', host.ip] : [],
+      host ? hostFlags(host.ip, settings) : [],
       settings,
     ].flat();
     const server =
@@ -174,4 +174,11 @@ export class NodeProcess {
 /** The caller's settings must not reach the nodes under test. */
 function withoutSettings(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
   return Object.fromEntries(Object.entries(env).filter(([name]) => !name.startsWith('WALRUS_')));
+}
+
+/** Beyond loopback, a node must be told that it is open. */
+function hostFlags(ip: string, settings: readonly string[]): string[] {
+  const hasMode = settings.some((word) => word.startsWith('--access-control'));
+  const hosts = ['--client-host', ip, '--peer-host', ip, '--http-host', ip];
+  return hasMode ? hosts : [...hosts, '--access-control', 'off'];
 }

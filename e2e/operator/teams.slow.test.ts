@@ -17,7 +17,7 @@ import { waitFor } from '../../scripts/tools/wait.ts';
 import { Cluster } from '../launcher/cluster.ts';
 
 const TEST_MS_MAX = 120_000;
-const TOKEN = 'the admin token of this test cluster';
+const TOKEN = '5be1c07a93d24f68b0a7e3c19d4f2a86';
 const PASSWORD = 'a password for tests';
 const SHOP_USERS = ['shop-a', 'shop-b', 'store-c', 'store-d'];
 /** They do not compress, so twenty fill the largest share. */

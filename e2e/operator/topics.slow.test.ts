@@ -59,7 +59,7 @@ const deleted = new DeletedTopics();
 beforeAll(async () => {
   folder = fs.mkdtempSync(path.join(os.tmpdir(), 'walrus-topics-'));
   const token = path.join(folder, 'token');
-  fs.writeFileSync(token, 'the admin token of this test cluster');
+  fs.writeFileSync(token, '5be1c07a93d24f68b0a7e3c19d4f2a86');
   nodes = await Cluster.start({
     nodesCount: 1,
     directory: folder,

@@ -25,7 +25,7 @@ function objects(image: string) {
   const container = {
     name: 'walrus',
     image,
-    args: ['node'],
+    args: ['node', '--access-control', 'off'],
     env: [address, ...advertise],
     ports: [
       { name: 'client', containerPort: 9091 },

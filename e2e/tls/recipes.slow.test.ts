@@ -8,6 +8,7 @@ import path from 'node:path';
 import { connectText } from '../../client/index.ts';
 import { waitFor } from '../../scripts/tools/wait.ts';
 import { walrus } from '../cli/walrus.ts';
+import { TEST_ADMIN_TOKEN } from '../launcher/adminToken.ts';
 import { logWith } from '../launcher/logs.ts';
 import { createNode } from '../launcher/nodeProcess.ts';
 
@@ -41,7 +42,7 @@ afterEach(async () => {
       expect(new X509Certificate(fs.readFileSync(at(name))).ca).toBe(false);
     }
     run(SIGNED_BY_ALICE);
-    fs.writeFileSync(at('token'), 'token');
+    fs.writeFileSync(at('token'), TEST_ADMIN_TOKEN);
 
     const node = await createNode(cwd);
     cleanups.push(() => node.kill());

@@ -15,6 +15,8 @@ import { RELEASES, checkOut, isKnown, isLatestTested } from './released.ts';
 
 const TEST_MS_MAX = 400_000;
 const TOPIC = 'orders';
+const FIRST_TOKEN = '5be1c07a93d24f68b0a7e3c19d4f2a86';
+const SECOND_TOKEN = '9f2c41d07be3a8565c10e4fd72b9a3c8';
 const REFUSED = /has not proved that it belongs to this secured cluster/;
 
 const cleanups: (() => Promise<void> | void)[] = [];
@@ -103,7 +105,7 @@ if (isLatestTested())
       cleanups.push(() => fs.rmSync(directory, { recursive: true, force: true }));
       const released = checkOut(oldestPeer, path.join(directory, 'released'));
       const tokenFile = path.join(directory, 'token');
-      fs.writeFileSync(tokenFile, 'first\n');
+      fs.writeFileSync(tokenFile, `${FIRST_TOKEN}\n`);
       const { cluster, client } = await startSecured(directory, released, tokenFile);
 
       const stop = new AbortController();
@@ -111,12 +113,12 @@ if (isLatestTested())
         await roll(cluster, NODE_COMMAND, 2);
         await roll(cluster, released, 1);
         await roll(cluster, NODE_COMMAND);
-        await finalize(cluster, client, 'first');
+        await finalize(cluster, client, FIRST_TOKEN);
         for (const [index, command] of [released, NODE_COMMAND].entries())
           await expectStrangerRefused(cluster, path.join(directory, `stranger-${index}`), command);
-        fs.writeFileSync(tokenFile, 'first\r\nsecond\r\n');
+        fs.writeFileSync(tokenFile, `${FIRST_TOKEN}\r\n${SECOND_TOKEN}\r\n`);
         await roll(cluster, NODE_COMMAND, 1);
-        fs.writeFileSync(tokenFile, 'second');
+        fs.writeFileSync(tokenFile, SECOND_TOKEN);
         await expectWeakerNodeRefused(cluster);
       };
       const sent = sendNumbers(client, TOPIC, stop.signal, () => undefined);

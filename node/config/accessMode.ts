@@ -17,15 +17,21 @@ const WORDING: Readonly<Record<Protection, { readonly what: string; readonly fla
   authentication: { what: 'requires authentication', flag: '--client-authentication required' },
 };
 
+/** Whether the client port admits no anonymous client. The HTTP port follows it. */
+export function requiresAuthentication(
+  settings: Pick<NodeSettings, 'clientAuthentication' | 'tlsClientCertificates'>,
+): boolean {
+  return (
+    settings.clientAuthentication === 'required' || settings.tlsClientCertificates === 'required'
+  );
+}
+
 /** The client port stands for all listeners: it is the one that is left without any settings. */
 export function ownAccessOf(settings: NodeSettings): OwnAccess {
-  const { accessControl, clientAuthentication, clientTls, tlsClientCertificates } = settings;
-  const requiresCertificates = clientTls === 'required' && tlsClientCertificates === 'required';
-  const authenticates = clientAuthentication === 'required' || requiresCertificates;
   return {
     mode:
-      (accessControl === 'on' ? PROTECTIONS.acls : 0) |
-      (authenticates ? PROTECTIONS.authentication : 0),
+      (settings.accessControl === 'on' ? PROTECTIONS.acls : 0) |
+      (requiresAuthentication(settings) ? PROTECTIONS.authentication : 0),
     mayWeaken: settings.allowWeakerAccessControl,
   };
 }

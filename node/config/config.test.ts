@@ -48,7 +48,7 @@ describe('resolveConfig()', () => {
     const argv =
       '--node-id 3 --data-dir /d --join a:6001 --join b:6001,c:6001 --initial-peer e:6001 ' +
       '--raft-port 6003 --raft-host 0.0.0.0 --raft-advertise-host node-3 --client-port 8080 ' +
-      '--client-host 127.0.0.1 --log-file /l';
+      '--client-host 127.0.0.1 --log-file /l --access-control off';
     const config = resolve(argv.split(' '));
     expect(config.errors).toEqual([]);
     expect(config.settings).toMatchObject({
@@ -174,7 +174,7 @@ describe('resolveConfig()', () => {
     expect(
       problems(
         (
-          '--peer-host 0.0.0.0 --raft-heartbeat-ticks 4 --max-frame-bytes 16MiB ' +
+          '--peer-host 0.0.0.0 --access-control off --raft-heartbeat-ticks 4 --max-frame-bytes 16MiB ' +
           '--max-connection-in-flight-bytes 8MiB --max-node-in-flight-bytes 1MiB'
         ).split(' '),
       ),

@@ -5,9 +5,11 @@
  */
 import { WalrusError } from '../../base/errors.ts';
 import { peerSecretProblems } from './accessMode.ts';
+import { impliedProtectionProblems } from './impliedProtection.ts';
 import type { Parsed } from './kinds.ts';
 import { listenerProblems, listenersOf } from './listenerSecurity.ts';
 import { defaultInFlightBytes } from './memoryLimit.ts';
+import { openPortProblems } from './openPorts.ts';
 import { portProblems } from './ports.ts';
 import { NO_LESS_THAN, SETTING_NAMES, flagsOf, settingOf } from './settings.ts';
 import type { NodeSettings, SettingName } from './settings.ts';
@@ -70,7 +72,12 @@ export function resolveConfig(input: ConfigInput): ResolvedConfig {
   }
   deriveDefaults(values, sources, input.memoryLimitBytes ?? Infinity);
   const settings = values as NodeSettings;
-  problems.push(...contradictions(settings));
+  const isGiven = (name: SettingName): boolean => sources[name] !== 'default';
+  problems.push(
+    ...contradictions(settings),
+    ...impliedProtectionProblems({ settings, env: input.env, isGiven }),
+    ...(isGiven('accessControl') ? [] : openPortProblems(settings)),
+  );
   return {
     settings,
     sources: sources as Record<SettingName, string>,

@@ -20,7 +20,7 @@ Flags of \`walrus node\` override the environment, which overrides the configura
 
 A size has the unit KiB, MiB or GiB, and a time ms, s, m, h or d. The default units are bytes and milliseconds. For a list, separate the items by commas, or repeat the setting.
 
-Unknown, out-of-range or conflicting settings prevent startup and are reported together (\`INVALID_CONFIG\`).
+Unknown, out-of-range or conflicting settings prevent startup and are reported together (\`INVALID_CONFIG\`). So do [security settings that would have no effect](security.md#settings-that-protect-nothing).
 
 Retention is a [topic setting](#topic-settings). This file is generated from \`node/config/settings/\` and \`base/configs/storedConfigs.ts\`.
 `;

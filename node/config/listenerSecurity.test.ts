@@ -20,6 +20,7 @@ test('a listener overrides some settings and inherits the others', () => {
     `out.tlsPrincipalMappingRules=${mappingRules}, ${MTLS}`,
     '--client-authentication=required',
     '--super-users=ann, "CN=a,O=b",bob',
+    '--access-control=on',
     '--admin-token-file=a',
   );
   expect(errors).toEqual([]);

@@ -78,9 +78,8 @@ export function listenerProblems(settings: NodeSettings): string[] {
       return `${invalid}: there is no such listener, give --client-listeners ${listener}=PORT`;
     if (name === 'tlsClientCaFile' && found.certificates === 'none')
       return `${invalid}: it needs ${listener}.clientTls and ${listener}.tlsClientCertificates, each optional or required`;
-    const isBypassed =
-      name === 'tlsClientCertificates' && value === 'required' && found.tls !== 'required';
-    return isBypassed ? `${invalid}: it needs ${listener}.clientTls=required` : [];
+    const isIgnored = name === 'tlsClientCertificates' && value !== 'none' && found.tls === 'off';
+    return isIgnored ? `${invalid}: it needs ${listener}.clientTls=required` : [];
   });
   const ofLogins = listeners.flatMap((listener) => {
     const problem = loginProblem(listener, settings.oidcIssuers.length > 0);
@@ -93,7 +92,29 @@ export function listenerProblems(settings: NodeSettings): string[] {
       (name) =>
         `Invalid superUsers "${name}": put each certificate subject in double quotes, without User:`,
     );
-  return [...ofOverrides, ...ofLogins, ...ofSuperUsers];
+  return [...ofOverrides, ...certificateProblems(settings), ...ofLogins, ...ofSuperUsers];
+}
+
+/** A listener that turns TLS off for itself is meant to go without the node's certificates. */
+function certificateProblems(settings: NodeSettings): string[] {
+  const { clientTls, tlsClientCertificates } = settings;
+  const listeners = listenersOf(settings);
+  const isIgnored = {
+    none: false,
+    optional: listeners.every(({ tls }) => tls === 'off'),
+    required: clientTls !== 'required',
+  }[tlsClientCertificates];
+  if (isIgnored) {
+    return [
+      `Invalid tlsClientCertificates "${tlsClientCertificates}": clients without TLS have no certificate, give --client-tls required`,
+    ];
+  }
+  return listeners
+    .filter(({ tls, certificates }) => certificates === 'required' && tls !== 'required')
+    .map(
+      ({ name }) =>
+        `Invalid tlsClientCertificates "required" of listener ${name}: it needs ${name}.clientTls=required`,
+    );
 }
 
 function loginProblem(

@@ -25,7 +25,7 @@ export interface CommandFlags {
 }
 
 const SWITCHES = ['print-config', 'help'];
-/** Variables with the prefix of Walrus that other commands use. */
+/** Variables with the prefix of Walrus that other commands use. See impliedProtection.ts. */
 const OTHER_VARIABLES = [
   'WALRUS_CONFIG',
   'WALRUS_ADDR',

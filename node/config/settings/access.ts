@@ -45,7 +45,8 @@ export const ACCESS = {
     values: ['off', 'log', 'on'],
     description:
       'Whether ACLs are enforced. on: requests that no ACL allows are rejected. log: they are ' +
-      'logged and served. Use the same value on all nodes (docs/security.md).',
+      'logged and served. Use the same value on all nodes. A node that is open beyond loopback ' +
+      'starts only if this is given (docs/security.md).',
   }),
   allowWeakerAccessControl: toggle({
     default: false,
@@ -83,7 +84,8 @@ export const ACCESS = {
     default: '',
     ...OPTIONAL_FILE,
     description:
-      'A file with the admin token, reread whenever it is needed. The admin API then requires ' +
+      'A file with the admin token of at least 32 random characters, reread whenever it is ' +
+      'needed. The admin API then requires ' +
       '`Authorization: Bearer TOKEN`, and nodes use it to authenticate each other. During a ' +
       'rotation, it has one token on each line (docs/security.md).',
   }),

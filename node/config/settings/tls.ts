@@ -66,7 +66,7 @@ export const TLS = {
     values: ['none', 'optional', 'required'],
     description:
       'Whether clients authenticate with a certificate (mTLS). ' +
-      'required: clients without one are rejected.',
+      'required: clients without one are rejected, which needs `clientTls` required.',
   }),
   tlsClientCaFile: text({
     default: '',

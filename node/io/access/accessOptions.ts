@@ -1,6 +1,7 @@
 /** Turns a node's settings into the options of its authorizer. */
 import type { Logger } from '../../../base/system/log.ts';
 import { isGroupPrincipal } from '../../../base/access/principals.ts';
+import { requiresAuthentication } from '../../config/accessMode.ts';
 import type { NodeSettings } from '../../config/config.ts';
 import { listenersOf, nameFormsOf } from '../../config/listenerSecurity.ts';
 import type { AuditLog } from '../../security/auditLog.ts';
@@ -30,7 +31,7 @@ export function accessOptionsOf(
 
 /** A given token is required. The admin API can create users, so a required login closes it too. */
 export function adminGateOptionsOf(settings: NodeSettings, audit: AuditLog): AdminGateOptions {
-  const isClosed = settings.adminTokenFile !== '' || settings.clientAuthentication === 'required';
+  const isClosed = settings.adminTokenFile !== '' || requiresAuthentication(settings);
   return {
     mode: isClosed ? 'on' : settings.accessControl,
     trustedProxies: settings.httpTrustedProxies,

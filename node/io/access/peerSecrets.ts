@@ -10,16 +10,15 @@ import type { PeerSecrets } from '../../peers/peerAuthenticator.ts';
 /**
  * Reads the file for each new connection, and keeps the last tokens while it is unusable.
  * @returns undefined for a node without a token.
- * @throws {WalrusError} INVALID_CONFIG if the node needs the file, and cannot use it now.
+ * @throws {WalrusError} INVALID_CONFIG if the file cannot be used now.
  */
 export function peerSecretsOf(settings: NodeSettings, logger: Logger): PeerSecrets | undefined {
   const { adminTokenFile: file } = settings;
   if (file === '') return undefined;
-  const isRequired = requiresPeerSecret(settings);
-  let tokens = isRequired ? readAdminTokens(file) : [];
+  let tokens = readAdminTokens(file);
   let problem = '';
   return {
-    isRequired,
+    isRequired: requiresPeerSecret(settings),
     list() {
       try {
         tokens = readAdminTokens(file);

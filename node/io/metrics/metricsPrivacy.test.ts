@@ -8,10 +8,17 @@ import { readAdminTokens } from '../../../client/io/adminToken.ts';
 import { deriveMetricsToken } from '../../../client/io/metricsToken.ts';
 import { NAMING_LABELS, createMetricsFilter } from './metricsPrivacy.ts';
 
+const PRESENT = '5be1c07a93d24f68b0a7e3c19d4f2a86';
+const NEXT = '9f2c41d07be3a8565c10e4fd72b9a3c8';
 const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'walrus-metrics-'));
 const adminTokenFile = path.join(folder, 'token');
-fs.writeFileSync(adminTokenFile, 'next\npresent\n');
-const ENFORCED = { accessControl: 'on', clientAuthentication: 'optional', adminTokenFile } as const;
+fs.writeFileSync(adminTokenFile, `${NEXT}\n${PRESENT}\n`);
+const ENFORCED = {
+  accessControl: 'on',
+  clientAuthentication: 'optional',
+  tlsClientCertificates: 'none',
+  adminTokenFile,
+} as const;
 
 afterAll(() => fs.rmSync(folder, { recursive: true }));
 
@@ -45,14 +52,15 @@ test('a scraper without a token gets every series, with one pseudonym for each n
 });
 
 test.each([
-  [{}, deriveMetricsToken('present'), true],
-  [{}, deriveMetricsToken('next'), true],
-  [{}, 'present', true],
+  [{}, deriveMetricsToken(PRESENT), true],
+  [{}, deriveMetricsToken(NEXT), true],
+  [{}, PRESENT, true],
   [{}, deriveMetricsToken('former'), false],
   [{ adminTokenFile: '' }, deriveMetricsToken(''), false],
   [{ adminTokenFile: '' }, '', false],
   [{ accessControl: 'log' }, '', true],
   [{ accessControl: 'off', clientAuthentication: 'required' }, '', false],
+  [{ accessControl: 'off', tlsClientCertificates: 'required' }, '', false],
 ] as const)('with %j, the token "%s" shows names: %s', async (settings, token, isShown) => {
   const filter = createMetricsFilter({ ...ENFORCED, ...settings });
   const seen = filter(await expose(['payroll', 'salaries']), { authorization: `Bearer ${token}` });
@@ -67,17 +75,17 @@ test("the manual's command derives the same token", () => {
 });
 
 test.each([
-  ['a plain file', Buffer.from('present\n')],
-  ['CRLF line ends', Buffer.from('# rotated\r\n\r\npresent\r\nnext\r\n')],
-  ['spaces', Buffer.from('  # rotated\n \n present ')],
-  ['a byte-order mark', Buffer.from('\ufeffpresent\n')],
-  ['UTF-16', Buffer.from('\ufeffpresent\r\n', 'utf16le')],
+  ['a plain file', Buffer.from(`${PRESENT}\n`)],
+  ['CRLF line ends', Buffer.from(`# rotated\r\n\r\n${PRESENT}\r\n${NEXT}\r\n`)],
+  ['spaces', Buffer.from(`  # rotated\n \n ${PRESENT} `)],
+  ['a byte-order mark', Buffer.from(`\ufeff${PRESENT}\n`)],
+  ['UTF-16', Buffer.from(`\ufeff${PRESENT}\r\n`, 'utf16le')],
 ])("the manual's command reads the same token as a node from %s", (_, content) => {
   const file = path.join(folder, 'admin-token');
   fs.writeFileSync(file, content);
   const command = /^token=.*/m.exec(fs.readFileSync('docs/monitoring.md', 'utf8'))?.[0] ?? '';
   const printed = execFileSync('sh', ['-c', `${command}; printf %s "$token"`], { cwd: folder });
-  expect([printed.toString(), readAdminTokens(file)[0]]).toEqual(['present', 'present']);
+  expect([printed.toString(), readAdminTokens(file)[0]]).toEqual([PRESENT, PRESENT]);
 });
 
 test('every label of a node is either hidden or known to name nothing of a user', () => {

@@ -8,6 +8,7 @@ import { SHARED_GROUP } from '../../../base/cluster/groupId.ts';
 import { isWalrusError } from '../../../base/errors.ts';
 import { readAdminTokens } from '../../../client/io/adminToken.ts';
 import { deriveMetricsToken } from '../../../client/io/metricsToken.ts';
+import { requiresAuthentication } from '../../config/accessMode.ts';
 import type { NodeSettings } from '../../config/config.ts';
 import { isOneOf, tokenOf } from '../http/adminGate.ts';
 import { OTHER_TOPICS } from './topicMetrics.ts';
@@ -32,11 +33,13 @@ const PSEUDONYM_LENGTH = 16;
 export type MetricsFilter = (text: string, headers: IncomingHttpHeaders) => string;
 
 export function createMetricsFilter(
-  settings: Pick<NodeSettings, 'accessControl' | 'clientAuthentication' | 'adminTokenFile'>,
+  settings: Pick<
+    NodeSettings,
+    'accessControl' | 'clientAuthentication' | 'tlsClientCertificates' | 'adminTokenFile'
+  >,
 ): MetricsFilter {
   // Then any client can list these names.
-  if (settings.accessControl !== 'on' && settings.clientAuthentication !== 'required')
-    return (text) => text;
+  if (settings.accessControl !== 'on' && !requiresAuthentication(settings)) return (text) => text;
   // A key from the admin token would let anybody who knows one name guess that token offline.
   const key = randomBytes(KEY_BYTES);
   return (text, headers) =>

@@ -4,6 +4,7 @@ import type { RequestHandler, Response, Router } from 'express';
 import { WalrusError } from '../../../base/errors.ts';
 import type { Random } from '../../../base/system/random.ts';
 import { API_PATH, CONSOLE_PATH } from '../../../protocol/http/common.ts';
+import { requiresAuthentication } from '../../config/accessMode.ts';
 import type { NodeSettings } from '../../config/config.ts';
 import { httpLoginOf } from '../../config/listenerSecurity.ts';
 import { signInIssuersOf } from '../../config/oidcIssuers.ts';
@@ -50,8 +51,7 @@ export function admissionOptionsOf(
     random,
     enforcesAcls: settings.accessControl === 'on',
     requiresPrivacy: settings.clientTls === 'required',
-    requiresUser:
-      settings.tlsClientCertificates === 'required' || settings.clientAuthentication === 'required',
+    requiresUser: requiresAuthentication(settings),
     login: httpLoginOf(settings),
   };
 }
