@@ -58,7 +58,7 @@ import { ClientServer } from './frontends/clientServer.ts';
 import type { GroupLag } from './coordinators/lag/groupLag.ts';
 import { REFUSALS_COUNT_MAX } from './frontends/connectionLimit.ts';
 import { StreamPeerTransport } from './peers/peerTransport.ts';
-import type { TokenVerifier } from './security/tokenSession.ts';
+import type { TokenVerifier } from './security/tokenVerifier.ts';
 import { type LivenessView, livenessViewOf } from './start/livenessView.ts';
 import { leaveInOrder } from './start/orderlyStop.ts';
 import { announceListeners } from './start/ownListeners.ts';

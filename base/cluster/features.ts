@@ -41,6 +41,8 @@ export const FEATURES = {
   // Release 0.11.0, snapshot 13
   /** A commit or a deletion discards the offsets that open transactions staged before it. */
   supersededOffsets: 11,
+  /** The access mode includes client TLS, and does not wait for members that are down. */
+  strictAccessModes: 11,
   /** A starved node can get a longer lease. */
   leaseExtensions: 11,
   /** A forwarded batch says how long it may wait for its segment to open. */

@@ -15,6 +15,7 @@ export const OPEN_ACCESS: OwnAccess = { mode: 0, mayWeaken: false };
 const WORDING: Readonly<Record<Protection, { readonly what: string; readonly flag: string }>> = {
   acls: { what: 'enforces ACLs', flag: '--access-control on' },
   authentication: { what: 'requires authentication', flag: '--client-authentication required' },
+  tls: { what: 'requires TLS of clients', flag: '--client-tls required' },
 };
 
 /** Whether the client port admits no anonymous client. The HTTP port follows it. */
@@ -31,14 +32,20 @@ export function ownAccessOf(settings: NodeSettings): OwnAccess {
   return {
     mode:
       (settings.accessControl === 'on' ? PROTECTIONS.acls : 0) |
-      (requiresAuthentication(settings) ? PROTECTIONS.authentication : 0),
+      (requiresAuthentication(settings) ? PROTECTIONS.authentication : 0) |
+      (settings.clientTls === 'required' ? PROTECTIONS.tls : 0),
     mayWeaken: settings.allowWeakerAccessControl,
   };
 }
 
+/** Whether a mode keeps anybody out, which TLS alone does not. */
+export function restrictsClients(mode: AccessMode): boolean {
+  return (mode & (PROTECTIONS.acls | PROTECTIONS.authentication)) !== 0;
+}
+
 /** Whether peers must answer a challenge. With mTLS, the connection has shown who they are. */
 export function requiresPeerSecret(settings: NodeSettings): boolean {
-  return ownAccessOf(settings).mode !== 0 && settings.peerTls !== 'required';
+  return restrictsClients(ownAccessOf(settings).mode) && settings.peerTls !== 'required';
 }
 
 /** Finds a secured node that could not tell its peers from strangers. */
@@ -50,6 +57,11 @@ export function peerSecretProblems(settings: NodeSettings): string[] {
   ];
 }
 
+/** Whether a node must not serve data that has been secured with `recorded`. */
+export function isTooWeak(own: OwnAccess, recorded: AccessMode): boolean {
+  return (recorded & ~own.mode) !== 0 && !own.mayWeaken;
+}
+
 /**
  * Why a node must not serve data that has been secured with `recorded`; null if it may.
  * @param subject - Whose mode it is, such as `The cluster`.
@@ -59,8 +71,8 @@ export function whyTooWeak(
   recorded: AccessMode,
   subject: string,
 ): WalrusError | null {
+  if (!isTooWeak(own, recorded)) return null;
   const lacking = listProtections(recorded & ~own.mode).map((protection) => WORDING[protection]);
-  if (lacking.length === 0 || own.mayWeaken) return null;
   const what = lacking.map((each) => each.what).join(' and ');
   const flags = lacking.map((each) => each.flag).join(' ');
   const remedy = `start it with its security settings (${flags}), or with --allow-weaker-access-control to open the cluster`;

@@ -3,11 +3,9 @@ import type { Logger } from '../../base/system/log.ts';
 import type { OpenStore, StoreReader } from '../../base/system/objectStore.ts';
 import { offsetGapTradeOff } from '../../base/cluster/offsetGap.ts';
 import { listSchemaGapAdvice } from '../../base/cluster/schemaRegistry.ts';
-import { supports } from '../../base/cluster/features.ts';
-import { OPEN_ACCESS, whyTooWeak } from '../config/accessMode.ts';
+import { OPEN_ACCESS } from '../config/accessMode.ts';
 import type { OwnAccess } from '../config/accessMode.ts';
-import { PROTECTIONS } from '../state/accessMode.ts';
-import type { IndexedMetadata } from '../state/mutableMetadata.ts';
+import { checkBackupAccess } from './backupAccess.ts';
 import { cannotRestore, loadBackup } from './backupSource.ts';
 import type { RestoreSource } from './backupSource.ts';
 import { addLaterSchemas } from './laterSchemas.ts';
@@ -56,7 +54,7 @@ export async function restoreIfNew(
   if (!wasOpened) beginRestoring(disk); // the setting was added after the bootstrap
   const store = patientStore(source, world);
   const backup = await loadBackup(store, source);
-  checkAccess(options.access ?? OPEN_ACCESS, backup.state);
+  checkBackupAccess(options.access ?? OPEN_ACCESS, backup.state);
   await addLaterSchemas(store, backup, logger);
   await world.pause(0);
   const founder = {
@@ -72,18 +70,6 @@ export async function restoreIfNew(
   const restored = restoreCluster({ ...world, store }, backup, source, founder);
   logReport(logger, await restored.finally(() => progress.end()), source);
   endRestoring(disk);
-}
-
-/**
- * A backup from before modes were recorded counts as secured if it has ACLs.
- * @throws {WalrusError} INVALID_CONFIG
- */
-function checkAccess(own: OwnAccess, backup: IndexedMetadata): void {
-  const presumed = backup.acls.size > 0 ? PROTECTIONS.acls : 0;
-  const refusal = supports(backup, 'accessModes')
-    ? whyTooWeak(own, backup.accessMode, "The backup's cluster")
-    : whyTooWeak(own, presumed, 'The backup has ACLs, so its cluster probably');
-  if (refusal !== null) throw refusal;
 }
 
 function logReport(

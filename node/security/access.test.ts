@@ -279,7 +279,7 @@ describe('with access control on', () => {
     await expect(stage.authenticate(client, 'ann', 'right')).rejects.toThrow('belongs to ann');
 
     await stage.deleteUser('ann');
-    expect(await stage.outcome(client, call)).toBe('NOT_AUTHORIZED');
+    expect(await stage.outcome(client, call)).toBe('CONNECTION_FAILED');
     await stage.putUser('ann');
   });
 

@@ -5,12 +5,14 @@ import { logIndex } from '../../base/units.ts';
 import { APIS } from '../../protocol/client/apis.ts';
 import { KAFKA_APIS } from '../../protocol/kafka/messages/index.ts';
 import { provePassword, startScram } from '../../protocol/scram.ts';
+import { PROTECTIONS } from '../state/accessMode.ts';
 import type { MetadataChange } from '../state/change.ts';
 import { MutableMetadata } from '../state/mutableMetadata.ts';
 import { ANN, MECHANISM, SecuredNode, math } from '../testing/securedNode.ts';
 import { Accounts } from './accounts.ts';
 
 const DESCRIBE = { name: 'DescribeTopic', request: { topic: 'orders' } } as const;
+const MINUTE_MS = 60_000;
 const RULE = {
   principal: 'ann',
   resource: 'topic',
@@ -49,6 +51,11 @@ async function connections(node: SecuredNode, password = 'right') {
   };
   expect(await served()).toEqual([true, true, true]);
   return served;
+}
+
+function openConnections(node: SecuredNode): number {
+  const [server] = node.clients.servers.values();
+  return Object.values(server!.connectionCounts()).reduce((sum, count) => sum + count);
 }
 
 async function recreate(node: SecuredNode): Promise<void> {
@@ -116,12 +123,45 @@ describe('a connection of a deleted user stays shut out', () => {
   });
 });
 
-test('a new password leaves connections alone', async () => {
-  const node = await started();
+test.each(['off', 'log', 'on'] as const)(
+  "with access control %s, a deleted user's idle connections close at once",
+  async (mode) => {
+    const node = await new SecuredNode(mode).start();
+    if (mode === 'on') await node.wait(node.admin.alterAcls({ add: [RULE], remove: [] }));
+    const served = await connections(node);
+    const before = openConnections(node);
+    await node.deleteUser('bob');
+    await node.run(100);
+    expect(openConnections(node)).toBe(before);
+    await node.deleteUser('ann');
+    await node.run(100);
+    expect(openConnections(node)).toBe(before - 3);
+    expect(await served()).toEqual([false, false, false]);
+  },
+);
+
+test.each([0, 4])(
+  'connections end 10 to 15 minutes after their password is replaced at the age of %d minutes',
+  async (minutes) => {
+    const node = await started();
+    const old = await connections(node);
+    await node.run(minutes * MINUTE_MS);
+    await node.putUser('ann', 'new');
+    const current = await connections(node, 'new');
+    await node.run(10 * MINUTE_MS);
+    expect(await old()).toEqual([true, true, true]);
+    await node.run(5 * MINUTE_MS);
+    expect(await old()).toEqual([false, false, false]);
+    await node.run(MINUTE_MS);
+    expect(await current()).toEqual([true, true, true]);
+  },
+);
+
+test('a node serves nobody once its metadata has a protection that it lacks', async () => {
+  const node = await started({ security: { ownAccess: { mode: 0, mayWeaken: false } } });
   const served = await connections(node);
-  await node.putUser('ann', 'new');
-  await node.deleteUser('bob');
-  expect(await served()).toEqual([true, true, true]);
+  Object.assign(node.metadata, { accessMode: PROTECTIONS.acls });
+  expect(await served()).toEqual([false, false, false]);
 });
 
 test('a record outlasts a password function that fails for a while', async () => {

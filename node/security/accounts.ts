@@ -16,6 +16,8 @@ export interface Account {
   readonly createdAt: LogIndex;
   /** Permanent. Only `Accounts` sets it. */
   isRevoked: boolean;
+  /** One for each open connection of the user. */
+  readonly onRevoked: Set<() => void>;
 }
 
 type AppliedMetadata = Pick<MetadataService, 'state' | 'onApplied'>;
@@ -38,7 +40,12 @@ export class Accounts {
     if (user === undefined) return null;
     const known = this.#accounts.get(name);
     if (known !== undefined) return known;
-    const account = { name, createdAt: user.createdAt, isRevoked: false };
+    const account: Account = {
+      name,
+      createdAt: user.createdAt,
+      isRevoked: false,
+      onRevoked: new Set(),
+    };
     this.#accounts.set(name, account);
     return account;
   }
@@ -54,6 +61,7 @@ export class Accounts {
       if (user?.createdAt === account.createdAt && !isUncertain) continue;
       account.isRevoked = true;
       this.#accounts.delete(account.name);
+      for (const notify of account.onRevoked) notify();
     }
   }
 }

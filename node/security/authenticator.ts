@@ -20,11 +20,11 @@ import { SCRAM_MECHANISMS, challenge, checkProof, readScramStart } from '../../p
 import type { ScramChallenge, ScramMechanism } from '../../protocol/scram.ts';
 import type { Caller } from './authorizer.ts';
 import type { AuditEvent, AuditLog } from './auditLog.ts';
+import { LoginSession } from './loginSession.ts';
 import type { Credential, Passwords } from './passwords.ts';
 import type { Security } from './security.ts';
 import { SESSION_MS, claimOf, isSigned, signToken } from './sessionTokens.ts';
-import { TokenSession } from './tokenSession.ts';
-import type { TokenVerifier } from './tokenSession.ts';
+import type { TokenVerifier } from './tokenVerifier.ts';
 
 const NONCE_BYTES = 18;
 const SIGNED_OUT = 'the user has signed out of this session';
@@ -56,7 +56,7 @@ export class Authenticator {
   /** The attempt that has succeeded. */
   #admitted: Attempt | null = null;
   readonly #verifyToken: TokenVerifier | null;
-  readonly session: TokenSession;
+  readonly session: LoginSession;
   #hasOidcUser = false;
   #isBusy = false;
   #failureCount = 0;
@@ -73,7 +73,7 @@ export class Authenticator {
     this.#passwords = passwords;
     this.#audit = authorizer.audit;
     this.#verifyToken = verifyToken;
-    this.session = new TokenSession(clock);
+    this.session = new LoginSession(clock);
   }
 
   /** Whether a user has authenticated with a password or a token. */
@@ -302,15 +302,13 @@ export class Authenticator {
 
   /** The password is right. @returns false if its user has been deleted in the meantime. */
   #admit(attempt: Attempt): boolean {
-    const {
-      credential: { account },
-      mechanism,
-      means = 'password',
-    } = attempt;
+    const { passwords, credential, mechanism, means = 'password' } = attempt;
+    const { account } = credential;
     if (account === null || account.isRevoked) return false;
     this.#admitted = attempt;
     this.#caller.user = account.name;
     this.#caller.account = account;
+    this.session.follow(account, () => passwords.isCurrent(credential, mechanism));
     this.#record({ user: account.name, outcome: 'done', what: mechanism ?? means });
     return true;
   }

@@ -74,20 +74,13 @@ export class Principal {
     this.quota.setClientId(id);
   }
 
-  /**
-   * Returns why the connection must close, or null. Its token has expired, or its user was deleted
-   * and the name is in use again. A client with current credentials gets in by reconnecting.
-   */
+  /** Returns why the connection must close, or null. A client may get in by reconnecting. */
   expiry(): WalrusError | null {
-    if (this.authenticator.session.hasExpired) {
-      const message = 'The token has expired: connect and authenticate again';
-      return new WalrusError('CONNECTION_FAILED', message);
-    }
-    const { user, account } = this.caller;
-    if (account?.isRevoked !== true || !this.#security.authorizer.isEnforced) return null;
-    if (!this.#security.hasUser(user)) return null;
-    const message = `The user ${user} has been replaced: connect and authenticate again`;
-    return new WalrusError('CONNECTION_FAILED', message);
+    // Such a node stops once it has caught up (start/accessModeWatch.ts).
+    const message = this.#security.isTooWeak()
+      ? 'This node lacks the security settings of its cluster: connect to another node'
+      : this.authenticator.session.expiry;
+    return message === null ? null : new WalrusError('CONNECTION_FAILED', message);
   }
 
   /** Returns a retriable error while a denial might be wrong: clients treat denials as final. */

@@ -6,6 +6,8 @@ import { OPTIONAL_LOGIN } from '../../base/access/logins.ts';
 import type { LoginPolicy } from '../../base/access/logins.ts';
 import type { Random } from '../../base/system/random.ts';
 import type { ScramMath } from '../../protocol/scram.ts';
+import { isTooWeak } from '../config/accessMode.ts';
+import type { OwnAccess } from '../config/accessMode.ts';
 import { isBootRegistered } from '../start/clusterEntry.ts';
 import type { NodeParts } from '../start/nodeParts.ts';
 import type { ServerOptions } from '../server/serverContext.ts';
@@ -15,13 +17,15 @@ import type { AccessOptions } from './authorizer.ts';
 import { Authorizer } from './authorizer.ts';
 import { Passwords } from './passwords.ts';
 import { UserQuotas } from './quotas/userQuotas.ts';
-import type { TokenVerifier } from './tokenSession.ts';
+import type { TokenVerifier } from './tokenVerifier.ts';
 
 /** Without these options, everything is allowed and no one can authenticate. */
 export interface SecurityOptions extends AccessOptions {
   /** Of every listener; null is the default one. */
   readonly logins?: ReadonlyMap<string | null, LoginPolicy>;
   readonly nameForms?: readonly NameForm[];
+  /** Default: the node is as strong as its cluster. */
+  readonly ownAccess?: OwnAccess;
   readonly scram: ScramMath;
   readonly random: Random;
   readonly audit: AuditLog;
@@ -38,7 +42,8 @@ export interface Security {
   readonly verifyToken: TokenVerifier | null;
   /** Whether the node has caught up with the ACLs since it started. */
   hasCaughtUp(): boolean;
-  hasUser(name: string): boolean;
+  /** Whether its metadata, which may not be current yet, asks for protections that it lacks. */
+  isTooWeak(): boolean;
   loginOf(listener: string | null): LoginPolicy;
 }
 
@@ -51,6 +56,7 @@ export function securityOf(
   const { metadata, identity } = parts;
   const audit = options?.audit ?? new AuditLog(SILENT, clock);
   const access = options ?? { mode: 'off', superUsers: [] };
+  const ownAccess = options?.ownAccess;
   const authorizer = new Authorizer({ access, metadata, metrics, audit });
   return {
     clock,
@@ -66,6 +72,6 @@ export function securityOf(
     verifyToken: options?.verifyToken ?? null,
     quotas: new UserQuotas({ clock, metrics, metadata, semantics: authorizer.semantics }),
     hasCaughtUp: () => isBootRegistered(metadata.state, identity),
-    hasUser: (name) => metadata.state.users.has(name),
+    isTooWeak: () => ownAccess !== undefined && isTooWeak(ownAccess, metadata.state.accessMode),
   };
 }

@@ -7,7 +7,7 @@ import { KAFKA_APIS } from '../../protocol/kafka/messages/index.ts';
 import { OAUTHBEARER, bearerMessage } from '../../protocol/oauthBearer.ts';
 import { HttpCluster } from '../testing/httpCluster.ts';
 import type { SimKafkaClient } from '../sim/simKafkaClient.ts';
-import { TokenSession } from './tokenSession.ts';
+import { LoginSession } from './loginSession.ts';
 
 const LIFETIME_MS = 10_000;
 const REJECTED = { errorCode: KAFKA_ERROR.SASL_AUTHENTICATION_FAILED };
@@ -80,11 +80,11 @@ test.each([
 });
 
 test('a token that is verified after its connection has closed starts no timer', async () => {
-  const session = new TokenSession(node.cluster.machines[0]!.clock!);
+  const session = new LoginSession(node.cluster.machines[0]!.clock!);
   session.end();
   session.renew(10);
   await node.run(100);
-  expect(session.hasExpired).toBe(false);
+  expect(session.expiry).toBeNull();
 });
 
 test('an issuer that is down causes no final failure', async () => {

@@ -48,6 +48,28 @@ test('the mode is recorded only once every node has it, so a roll can be reverse
   expect(modes).toEqual([0, 0, 0, 0, ONLY_ACLS.mode, SECURED.mode]);
 });
 
+test('a member that was down while the others were secured does not return weaker', async () => {
+  const world = await new TieredCluster().start();
+  const absent = world.machine(2);
+  world.cluster.kill(absent);
+  await restart(world, world.machine(0), SECURED);
+  await world.run(20_000);
+  expect(world.metadata.accessMode).toBe(0);
+  await restart(world, world.machine(1), SECURED);
+  await world.run(20_000);
+  expect(await restart(world, absent, OPEN)).toMatch(/^The cluster enforces ACLs/);
+  expect(await restart(world, absent, SECURED)).toBe('serves');
+});
+
+test('a cluster that requires TLS of clients does not get a plaintext port', async () => {
+  const world = await startSecured(1);
+  const node = world.machine(0);
+  await restart(world, node, { ...SECURED, mode: SECURED.mode | PROTECTIONS.tls });
+  expect(await restart(world, node, SECURED)).toMatch(/^The cluster requires TLS of clients/);
+  expect(await restart(world, node, { ...SECURED, mayWeaken: true })).toBe('serves');
+  expect(world.metadata.accessMode).toBe(SECURED.mode);
+});
+
 test('a weaker node does not start, even without a quorum, and changes nothing', async () => {
   const world = await startSecured();
   const node = world.machine(2);

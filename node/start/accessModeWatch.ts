@@ -7,7 +7,7 @@
  *
  * | name | meaning |
  * |---|---|
- * | `secured-acls`, `secured-authentication` | the cluster has this protection |
+ * | `secured-acls`, `secured-authentication`, `secured-tls` | the cluster has this protection |
  * | `peers-upgraded` | every member can answer a challenge (node/peers/peerAuthenticator.ts) |
  */
 import { supports } from '../../base/cluster/features.ts';
@@ -21,6 +21,7 @@ import { keepDeclared } from '../metadata/declaration.ts';
 import { RAFT_DIRECTORY } from '../rescue/markers.ts';
 import {
   ACCESS_MODE,
+  PROTECTIONS,
   combineProtections,
   declaredMode,
   listProtections,
@@ -82,16 +83,21 @@ export class AccessModeWatch {
       const error = refusal();
       if (error !== null) this.#world.onFatal(error);
     });
-    keepDeclared(service, this.#world.clock, {
-      nodeId,
-      name: ACCESS_MODE,
-      value: mode,
-      isDue: (state) =>
-        isCurrent() &&
-        refusal() === null &&
-        (declaredMode(state, nodeId) !== mode ||
-          modeAfter(state, nodeId, mode) !== state.accessMode),
-    });
+    // The previous release does not know the protection `tls`.
+    for (const isStrict of [false, true]) {
+      const value = isStrict ? mode : mode & ~PROTECTIONS.tls;
+      keepDeclared(service, this.#world.clock, {
+        nodeId,
+        name: ACCESS_MODE,
+        value,
+        isDue: (state) =>
+          supports(state, 'strictAccessModes') === isStrict &&
+          isCurrent() &&
+          refusal() === null &&
+          (declaredMode(state, nodeId) !== value ||
+            modeAfter(state, nodeId, value) !== state.accessMode),
+      });
+    }
   }
 
   /** Resolves once the files are written. */

@@ -22,7 +22,7 @@ import { KAFKA_APIS } from '../../protocol/kafka/messages/index.ts';
 import { Client } from '../../client/client.ts';
 import type { ClientOptions } from '../../client/clientOptions.ts';
 import type { SecurityOptions } from '../security/security.ts';
-import type { TokenVerifier } from '../security/tokenSession.ts';
+import type { TokenVerifier } from '../security/tokenVerifier.ts';
 import { SimBinaryClient } from '../sim/simBinaryClient.ts';
 import { SimClients, clientAddressOf } from '../sim/simClients.ts';
 import { SimCluster } from '../sim/simCluster.ts';

@@ -51,8 +51,8 @@ export const ACCESS = {
   allowWeakerAccessControl: toggle({
     default: false,
     description:
-      'Starts the node although its cluster or backup enforces ACLs or requires authentication, ' +
-      'and this node does not. That opens the cluster. Remove it afterwards (docs/security.md).',
+      'Starts the node although its cluster or backup enforces ACLs, or requires authentication ' +
+      'or client TLS, and this node does not. That opens the cluster. Remove it afterwards (docs/security.md).',
   }),
   aclSemantics: choice({
     default: 'walrus',

@@ -1,7 +1,7 @@
 /** Turns a node's settings into the options of its authorizer. */
 import type { Logger } from '../../../base/system/log.ts';
 import { isGroupPrincipal } from '../../../base/access/principals.ts';
-import { requiresAuthentication } from '../../config/accessMode.ts';
+import { ownAccessOf, requiresAuthentication } from '../../config/accessMode.ts';
 import type { NodeSettings } from '../../config/config.ts';
 import { listenersOf, nameFormsOf } from '../../config/listenerSecurity.ts';
 import type { AuditLog } from '../../security/auditLog.ts';
@@ -13,7 +13,7 @@ import type { AdminGateOptions } from '../http/adminGate.ts';
 export function accessOptionsOf(
   settings: NodeSettings,
   logger: Logger,
-): AccessOptions & Pick<SecurityOptions, 'logins' | 'nameForms'> {
+): AccessOptions & Pick<SecurityOptions, 'logins' | 'nameForms' | 'ownAccess'> {
   const { accessControl: mode, superUsers, oidcIssuers } = settings;
   for (const name of superUsers) {
     if (name.startsWith('User:') || isGroupPrincipal(name))
@@ -25,6 +25,7 @@ export function accessOptionsOf(
     superUsers: superUsers.map((name) => name.replace(/^"(.*=.*)"$/, '$1')),
     logins: new Map(listenersOf(settings).map(({ name, login }) => [name, login])),
     nameForms: nameFormsOf(settings),
+    ownAccess: ownAccessOf(settings),
     issuerNames: oidcIssuers.map(({ name }) => name),
   };
 }

@@ -6,7 +6,7 @@ import type { Clock } from '../../../base/system/clock.ts';
 import { SILENT } from '../../../base/system/log.ts';
 import { MIB } from '../../../base/units.ts';
 import { oidcIssuers } from '../../config/oidcIssuers.ts';
-import type { TokenVerifier } from '../../security/tokenSession.ts';
+import type { TokenVerifier } from '../../security/tokenVerifier.ts';
 import { FRESH_MS, STALE_MS_MAX } from './issuerKeys.ts';
 import { oidcVerifier } from './oidcVerifier.ts';
 import { TestIssuer } from './testing/testIssuer.ts';

@@ -7,7 +7,7 @@ import type { JWTPayload } from 'jose';
 import { WalrusError, isWalrusError, messageOf } from '../../../base/errors.ts';
 import { quoted } from '../../../base/text/quoting.ts';
 import type { OidcIssuer } from '../../config/oidcIssuers.ts';
-import type { TokenVerifier } from '../../security/tokenSession.ts';
+import type { TokenVerifier } from '../../security/tokenVerifier.ts';
 import { hasAudience, hasUserClaim, identityOf } from './claims.ts';
 import { IssuerKeys } from './issuerKeys.ts';
 import type { OidcWorld } from './issuerKeys.ts';
