@@ -115,6 +115,7 @@ export const consume: CommandBody = {
   },
   notes: [
     'Without `--follow`, it reads every record that was committed when it started, and waits if one follows an open transaction. With `--follow`, Ctrl-C exits with 0.',
+    'A terminal gets the control characters of records as escapes, such as `\\u001b`. A file or a pipe gets the exact bytes.',
     '`--decode` stops at a record that it cannot decode, and names its offset. Integers beyond 2^53, decimals and times become strings, and bytes base64. A value of an Avro union is written as `{"BRANCH": value}` where it could belong to another branch, and a Protobuf message has `"@type"` unless it is the first of its file. `produce --encode` accepts all of these.',
     'Times are ISO 8601: 2026-01-31 or 2026-01-31T12:00:05+09:00. The default zone is UTC on every machine, as in `--format json`.',
   ],

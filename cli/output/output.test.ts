@@ -24,3 +24,15 @@ test.each([
     'walrus: no user \\u001b[8m\n',
   ]);
 });
+
+test('a record cannot control a terminal, and reaches a pipe unchanged', async () => {
+  const record = Buffer.concat([Buffer.from('é\u001b]52;c;eA==\u0007\t\n'), Buffer.of(0x9b)]);
+  const written: unknown[] = [];
+  const out = (content: unknown, done?: () => void): void => {
+    written.push(content);
+    done?.();
+  };
+  for (const isTerminal of [true, false])
+    await new Output({ out, err: out, isTerminal }, false).bytes(record);
+  expect(written).toEqual(['é\\u001b]52;c;eA==\\u0007\t\n\ufffd', record]);
+});

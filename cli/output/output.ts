@@ -113,6 +113,8 @@ export interface Streams {
 /** The widest column of a table, because a name may have 249 characters. */
 const COLUMN_WIDTH_MAX = 48;
 const CUT = '...';
+/** It replaces invalid bytes, some of which a terminal would obey. */
+const UTF8 = new TextDecoder();
 
 function cut(cell: string): string {
   if (cell.length <= COLUMN_WIDTH_MAX) return cell;
@@ -164,9 +166,10 @@ export class Output {
     this.#streams.err(`${escapeControls(text)}\n`);
   }
 
-  /** Prints a part of a result unchanged. Resolves when the bytes may be changed. */
+  /** Prints records: unchanged, except to a terminal. Resolves when the bytes may be changed. */
   bytes(bytes: Uint8Array): Promise<void> {
-    return new Promise((resolve) => this.#streams.out(bytes, resolve));
+    const content = this.#streams.isTerminal === true ? escapeControls(UTF8.decode(bytes)) : bytes;
+    return new Promise((resolve) => this.#streams.out(content, resolve));
   }
 
   /** Prints a result as a table. */

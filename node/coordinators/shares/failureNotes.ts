@@ -9,9 +9,6 @@ import {
 } from '../../state/shares.ts';
 import type { DeadRecord } from './deadLetters.ts';
 
-/** Of a kept record. */
-const REASON_LENGTH_MAX = 200;
-
 export const NO_FAILURES: RangeChanges = {
   failedCount: 0,
   kept: [],
@@ -30,7 +27,7 @@ export class FailureNotes {
     this.#failedCount += dead.length;
     for (const { offset, range } of isKept ? dead : []) {
       const cause = range.label === 'rejected' ? 'Rejected.' : 'The delivery limit was reached.';
-      const reason = range.reason.slice(0, REASON_LENGTH_MAX).toWellFormed() || cause;
+      const reason = range.error ?? cause;
       this.#forgotten.delete(offset);
       this.#kept.push({ offset, deliveryCount: range.deliveryCount, failedAtMs, reason });
     }

@@ -1,4 +1,5 @@
 /** The share partitions that this node leads: loads them, and serves long polls across them. */
+import { assertDefined } from '../../../base/assert.ts';
 import type { Timer } from '../../../base/system/clock.ts';
 import { WalrusError } from '../../../base/errors.ts';
 import { quoted } from '../../../base/text/quoting.ts';
@@ -35,6 +36,7 @@ import {
 import { ShareStore } from './shareStore.ts';
 import { ShareWatch } from './shareWatch.ts';
 import { WaitingBudget } from './waitingBudget.ts';
+import { type Failure, type Outcome, withErrors } from './storedErrors.ts';
 
 /** A long poll checks this often whether its partitions were moved, reset or deleted. */
 const CHECK_MS = 1000;
@@ -249,12 +251,24 @@ export class LocalShares {
         `A request can acknowledge at most ${ACK_COUNT_MAX} records of a partition`,
       );
     }
+    const hasReasons = acks.some(({ reason }) => reason !== '');
+    const outcomes = hasReasons ? await this.#withErrors(name, acks) : acks;
     const partition = this.#open(name);
     if (partition instanceof WalrusError) throw partition;
-    const lost = partition.acknowledge(acks, isAtomic);
+    const lost = partition.acknowledge(outcomes, isAtomic);
     const isApplied = await (mayLinger ? partition.storeSoon() : partition.store());
     if (!isApplied) throw notShareLeader(name);
     return lost;
+  }
+
+  /** The partition may close meanwhile, so the caller opens it afterwards. */
+  async #withErrors<Each extends Outcome>(
+    name: ShareName,
+    outcomes: readonly Each[],
+  ): Promise<(Each & Failure)[]> {
+    const opened = this.#open(name);
+    if (opened instanceof WalrusError) throw opened;
+    return await withErrors(outcomes, opened.log, this.#services.context.clock);
   }
 
   /**
@@ -279,9 +293,10 @@ export class LocalShares {
    */
   async fail(request: FailJobRequest): Promise<FailedJob> {
     const { topic, partition, offset, reason } = request;
+    const [failure] = await this.#withErrors(request, [{ from: offset, count: 1, reason }]);
     const opened = this.#open(request);
     if (opened instanceof WalrusError) throw opened;
-    const withinMs = opened.fail(offset, reason);
+    const withinMs = opened.fail(offset, assertDefined(failure, 'Each outcome has a result'));
     if (!(await opened.store())) throw notShareLeader(request);
     if (withinMs !== null) return { withinMs };
     throw new WalrusError(

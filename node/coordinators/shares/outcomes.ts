@@ -17,6 +17,7 @@ import {
 } from './labels.ts';
 import type { HeldRange } from './heldRange.ts';
 import { type ShareWindow, isLocked } from './shareWindow.ts';
+import type { Failure } from './storedErrors.ts';
 
 /** Workers also vanish for other reasons, so the first time makes no suspect. */
 const SUSPECT_DELIVERY_COUNT = 2;
@@ -28,8 +29,6 @@ const SHRINK_FACTOR = 10;
 const JITTER_RATIO = 0.2;
 /** Each part of a released range has its own jitter. */
 const JITTER_PART_COUNT = 16;
-/** What the metadata keeps of a retry's error. */
-const ERROR_LENGTH_MAX = 200;
 /**
  * What a new leader adds to a lock: clocks differ, and the worker may have been unable to renew.
  */
@@ -98,7 +97,7 @@ export function putJoined(window: ShareWindow, range: HeldRange): void {
 /** Returns the records after an outcome; null once they are settled. */
 export function afterOutcome(
   range: HeldRange,
-  { outcome, reason, delayMs = 0 }: Pick<ShareAck, 'outcome' | 'reason' | 'delayMs'>,
+  { outcome, delayMs = 0, reason, error }: Pick<ShareAck, 'outcome' | 'delayMs'> & Failure,
   rules: ShareRules,
 ): HeldRange | HeldRange[] | null {
   assert(isLocked(range), 'Only a locked record has an outcome');
@@ -106,21 +105,25 @@ export function afterOutcome(
   if (outcome === 'accept') return null;
   if (outcome === 'renew') return { ...range, ...lockEnd(rules) };
   if (outcome === 'return') return returned(range);
-  if (outcome === 'reject') return failed(range, 'rejected', reason);
-  if (outcome === 'release') return released(range, { reason, label: '' }, rules);
-  const error = reason === '' ? range.error : errorOf(reason);
-  return { ...returned(range), label: POSTPONED, error, ...dueIn(delayMs, rules) };
+  if (outcome === 'reject') return failed(range, 'rejected', { reason, error });
+  if (outcome === 'release') return released(range, { reason, error, label: '' }, rules);
+  return {
+    ...returned(range),
+    label: POSTPONED,
+    error: error ?? range.error,
+    ...dueIn(delayMs, rules),
+  };
 }
 
 /** Returns records whose attempt has failed: they retry after their backoff, or are dead. */
 export function released(
   range: HeldRange,
-  { reason, label }: Pick<HeldRange, 'reason' | 'label'>,
+  { label, ...failure }: Pick<HeldRange, 'label'> & Failure,
   rules: ShareRules,
 ): HeldRange[] {
-  if (isRevoked(range)) return [failed(range, 'rejected', range.reason)];
+  if (isRevoked(range)) return [failed(range, 'rejected', range)];
   if (range.deliveryCount >= rules.configs.deliveryCountMax)
-    return [failed(range, 'exhausted', reason)];
+    return [failed(range, 'exhausted', failure)];
   const backoffMs = backoffMsOf(range, rules.configs);
   const jitterMsMax = Math.floor(JITTER_RATIO * backoffMs);
   const partCount = Math.ceil(range.count / (jitterMsMax === 0 ? 1 : JITTER_PART_COUNT));
@@ -128,7 +131,7 @@ export function released(
   const parts: HeldRange[] = [];
   for (let { from } = range; from < end; from += partCount) {
     const waitMs = backoffMs + (jitterMsMax === 0 ? 0 : between(rules.random, 0, jitterMsMax));
-    const part = { from, count: Math.min(partCount, end - from), label, error: errorOf(reason) };
+    const part = { from, count: Math.min(partCount, end - from), label, error: failure.error };
     parts.push({ ...range, ...part, state: 'Waiting', ...dueIn(waitMs, rules) });
   }
   return parts;
@@ -138,20 +141,20 @@ export function released(
 export function failed(
   range: HeldRange,
   label: 'rejected' | 'exhausted',
-  reason: string,
+  { reason, error }: Failure,
 ): HeldRange {
   const kept = reason.slice(0, REASON_LENGTH_MAX).toWellFormed();
-  return { ...range, state: 'Dead', label, reason: kept, error: errorOf(reason) };
+  return { ...range, state: 'Dead', label, reason: kept, error };
 }
 
 /**
  * Returns a running job that fails once its worker has stopped, or its lock has expired. The lock
  * cannot be renewed, and outlasts a Kafka session.
  */
-export function revoked(range: HeldRange, reason: string): HeldRange {
+export function revoked(range: HeldRange, failure: Failure): HeldRange {
   assert(isLocked(range), 'Only a running job is revoked');
   const label = range.label + REVOKED_SUFFIX;
-  return { ...failed(range, 'rejected', reason), state: 'Locked', label };
+  return { ...failed(range, 'rejected', failure), state: 'Locked', label };
 }
 
 /**
@@ -160,16 +163,12 @@ export function revoked(range: HeldRange, reason: string): HeldRange {
  */
 export function afterPartialOutcome(
   range: HeldRange,
-  ack: ShareAck,
+  ack: ShareAck & Failure,
   rules: ShareRules,
 ): HeldRange | HeldRange[] | null {
   if (!isLocked(range) || ack.outcome === 'renew') return range;
-  if (range.label === ack.lockId + REVOKED_SUFFIX) return failed(range, 'rejected', range.reason);
+  if (range.label === ack.lockId + REVOKED_SUFFIX) return failed(range, 'rejected', range);
   return range.label === ack.lockId ? afterOutcome(range, ack, rules) : range;
-}
-
-function errorOf(reason: string): string | undefined {
-  return reason === '' ? undefined : reason.slice(0, ERROR_LENGTH_MAX).toWellFormed();
 }
 
 /** When a wait that starts now ends, on this node's clock and for the next leader. */

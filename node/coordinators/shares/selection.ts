@@ -20,6 +20,7 @@ import { AHEAD_COUNT_MAX, type ShareLog } from './shareLog.ts';
 import type { HeldRange } from './heldRange.ts';
 import type { ShareWindow } from './shareWindow.ts';
 import type { SortedRanges } from './sortedRanges.ts';
+import { ownFailure } from './storedErrors.ts';
 
 /** What a selection needs of its share partition. */
 export interface SelectionSource {
@@ -143,7 +144,8 @@ export class Selection {
     const reason = Number.isNaN(atMs)
       ? `The header ${RUN_AT_HEADER} must be a time in ms since 1970, at most a year ahead.`
       : `The job has a time, but the queue's share.delivery.mode is not scheduled.`;
-    window.put(failed({ ...undelivered(record.offset), key: history.key }, 'rejected', reason));
+    const range = { ...undelivered(record.offset), key: history.key };
+    window.put(failed(range, 'rejected', ownFailure(reason)));
     return true;
   }
 

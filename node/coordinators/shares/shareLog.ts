@@ -216,10 +216,10 @@ export class ShareLog {
 
   /** Whether an offset is cached. */
   has(from: number): boolean {
-    return this.#cachedAt(from) !== undefined;
+    return this.cachedAt(from) !== undefined;
   }
 
-  #cachedAt(from: number): DeliveryChunk | undefined {
+  cachedAt(from: number): DeliveryChunk | undefined {
     const last = this.#lastUsed;
     if (last !== null && this.#chunks.get(last.from) === last && covers(last, from)) return last;
     for (const chunk of this.#chunks.values())
@@ -237,7 +237,7 @@ export class ShareLog {
     allowance?: ReadAllowance,
     wanted?: () => number[],
   ): DeliveryChunk | undefined {
-    const cached = this.#cachedAt(from);
+    const cached = this.cachedAt(from);
     if (cached !== undefined) return cached;
     if (this.#reading.has(purpose)) return undefined;
     const { context, wakeAt } = this.#options;

@@ -55,6 +55,7 @@ import type { HeldRange } from './heldRange.ts';
 import { ShareWindow, isLocked } from './shareWindow.ts';
 import { ShareWriter } from './shareWriter.ts';
 import type { WaitingBudget } from './waitingBudget.ts';
+import { type Failure, ownFailure } from './storedErrors.ts';
 
 /** How often running Kafka jobs are checked for a pending move. No lock is shorter. */
 const HANDOVER_CHECK_MS = 1000;
@@ -273,7 +274,7 @@ export class SharePartition {
    * @param isAtomic - Applies none unless all are valid.
    * @returns the positions of those that are not.
    */
-  acknowledge(acks: readonly ShareAck[], isAtomic: boolean): number[] {
+  acknowledge(acks: readonly (ShareAck & Failure)[], isAtomic: boolean): number[] {
     const window = this.#window;
     const rules = this.#rules();
     const isValid = (ack: ShareAck): boolean =>
@@ -313,14 +314,14 @@ export class SharePartition {
    * In an ordered queue, a running job stays its key's head until its worker has stopped (Q7).
    * @returns within how many ms it fails; 0 if it has, now or before; null if it is no such job.
    */
-  fail(offset: number, reason: string): number | null {
+  fail(offset: number, failure: Failure): number | null {
     const range = this.#window.at(offset);
     if (range === undefined || isBehindKey(range)) return null;
     const { configs, nowMs } = this.#rules();
     const holdsKey = configs.mode === 'ordered' && range.key !== undefined && isLocked(range);
     if (range.state !== 'Dead' && !isBlocking(range) && !isRevoked(range))
       this.#window.edit(offset, offset + 1, (part) =>
-        holdsKey ? revoked(part, reason) : failed(part, 'rejected', reason),
+        holdsKey ? revoked(part, failure) : failed(part, 'rejected', failure),
       );
     this.#wake();
     return holdsKey ? Math.max(1, Math.ceil(range.dueMs - nowMs)) : 0;
@@ -349,7 +350,7 @@ export class SharePartition {
     if (over.length === 0) return;
     const rules = this.#rules();
     for (const range of over)
-      for (const part of released(range, { reason, label: ABANDONED }, rules))
+      for (const part of released(range, { ...ownFailure(reason), label: ABANDONED }, rules))
         this.#window.put(part);
     this.#wake();
     void this.store();

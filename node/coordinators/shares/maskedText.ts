@@ -1,0 +1,31 @@
+/** Removes from a message the words that it shares with a record. Pure. */
+
+const MASK = '***';
+/** Shorter words are in almost any record, so they count only together with a neighbor. */
+const WORD_LENGTH_MIN = 3;
+/** Scripts without spaces between words, in which each character counts as one. */
+const UNSPACED = String.raw`[\p{sc=Han}\p{sc=Hiragana}\p{sc=Katakana}\p{sc=Thai}]`;
+const WORD = new RegExp(String.raw`${UNSPACED}|[[\p{L}\p{M}\p{N}]--${UNSPACED}]+`, 'gv');
+
+/** Ignores case. A part of a record's word counts, because parsers quote a few characters. */
+export function maskSharedWords(message: string, recordText: string): string {
+  const text = recordText.toLowerCase();
+  const words = Array.from(message.matchAll(WORD), ({ 0: word, index }) => ({
+    start: index,
+    end: index + word.length,
+  }));
+  const isShared = (first: number, last: number): boolean => {
+    const [from, to] = [words[first], words[last]];
+    if (from === undefined || to === undefined) return false;
+    return text.includes(message.slice(from.start, to.end).toLowerCase());
+  };
+  let at = -1;
+  return message.replace(WORD, (word) => {
+    at += 1;
+    const isQuoted =
+      word.length >= WORD_LENGTH_MIN
+        ? isShared(at, at)
+        : isShared(at - 1, at) || isShared(at, at + 1);
+    return isQuoted ? MASK : word;
+  });
+}
