@@ -12,7 +12,7 @@ export interface GivenSettings {
   readonly settings: NodeSettings;
   readonly env: Readonly<Record<string, string | undefined>>;
   /** Whether a flag, a variable or the file has this setting. */
-  isGiven(name: SettingName): boolean;
+  readonly isGiven: (name: SettingName) => boolean;
 }
 
 const TLS_FILES = ['tlsCertFile', 'tlsKeyFile', 'tlsCaFile'] as const;

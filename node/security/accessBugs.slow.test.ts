@@ -39,14 +39,15 @@ const BUGS: Readonly<Record<string, SourceChange>> = {
     replace: '0',
   },
   'a user who is deleted goes on': {
-    file: 'node/security/authorizer.ts',
-    find: 'account?.isRevoked === true',
-    replace: 'false',
+    file: 'node/security/accounts.ts',
+    find: 'accessRemovedAt <= seenIndex',
+    replace: 'true',
   },
   'a recreated user inherits the connections': {
     file: 'node/security/accounts.ts',
-    find: '{ name, createdAt: user.createdAt, isRevoked: false }',
+    find: 'createAccount(name, user.createdAt)',
     replace: `((source) => ({ name, createdAt: user.createdAt, set isRevoked(_) {},
+      get onRevoked() { return new Set(); },
       get isRevoked() { return !source.state.users.has(name); } }))(this.#source)`,
   },
 };

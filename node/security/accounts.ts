@@ -40,12 +40,7 @@ export class Accounts {
     if (user === undefined) return null;
     const known = this.#accounts.get(name);
     if (known !== undefined) return known;
-    const account: Account = {
-      name,
-      createdAt: user.createdAt,
-      isRevoked: false,
-      onRevoked: new Set(),
-    };
+    const account = createAccount(name, user.createdAt);
     this.#accounts.set(name, account);
     return account;
   }
@@ -64,4 +59,8 @@ export class Accounts {
       for (const notify of account.onRevoked) notify();
     }
   }
+}
+
+function createAccount(name: string, createdAt: LogIndex): Account {
+  return { name, createdAt, isRevoked: false, onRevoked: new Set() };
 }

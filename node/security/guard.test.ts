@@ -98,3 +98,10 @@ test('a change that fails is audited with its error', async () => {
   await expect(guard.authorizeChange(ann, 'ResetQueue', READ)(change)).rejects.toThrow('changed');
   expect(audited).toMatchObject([{ event: 'change', outcome: 'CONFLICT' }]);
 });
+
+test('a request that is still waiting when its user is deleted is denied', () => {
+  const { caller, denialOf } = open('on', READ);
+  const account = { name: 'ann', createdAt: 1, isRevoked: true, onRevoked: new Set() };
+  Object.assign(caller, { account });
+  expect(denialOf(READ)).toContain('the user has been deleted');
+});

@@ -11,7 +11,7 @@ let node: SecuredNode;
 /** Leaves an open transaction, a queue with a failed job, and a group with an assignment. */
 beforeAll(async () => {
   node = await new SecuredNode('on').start();
-  await node.wait(node.text('root').ask('PUT orders job'));
+  await node.wait(node.text('root').ask('PUT orders work'));
   const queue = await node.wait(
     node.library({ tls: true }, 'root').queue({ topic: 'orders', group: 'workers' }),
   );

@@ -15,7 +15,8 @@ export function maskSharedWords(message: string, recordText: string): string {
     end: index + word.length,
   }));
   const isShared = (first: number, last: number): boolean => {
-    const [from, to] = [words[first], words[last]];
+    const from = words[first];
+    const to = words[last];
     if (from === undefined || to === undefined) return false;
     return text.includes(message.slice(from.start, to.end).toLowerCase());
   };

@@ -4,17 +4,17 @@ import { SeededRandom } from '../../../base/system/random.ts';
 import { SILENT } from '../../../base/system/log.ts';
 import { resolveConfig } from '../../config/config.ts';
 import { listenersOf } from '../../config/listenerSecurity.ts';
-import { SECTIONS, flagsOf } from '../../config/settings.ts';
-import type { NodeSettings, SettingName } from '../../config/settings.ts';
+import { flagsOf } from '../../config/settings.ts';
+import type { NodeSettings, SECTIONS, SettingName } from '../../config/settings.ts';
 import { AuditLog } from '../../security/auditLog.ts';
 import { RealClock } from '../process/realClock.ts';
 import { admissionOptionsOf } from '../web/webRoutes.ts';
 import { adminGateOptionsOf } from './accessOptions.ts';
 
-const SECURITY = { ...SECTIONS.TLS, ...SECTIONS['Access control'] };
 const FILES = '--tls-cert-file=a --tls-key-file=a --tls-ca-file=a';
 const TOKEN = '--admin-token-file=a';
 
+type SecuritySetting = keyof typeof SECTIONS.TLS | keyof (typeof SECTIONS)['Access control'];
 type Effect = (settings: NodeSettings) => boolean;
 
 const hasTls: Effect = (settings) => listenersOf(settings).every(({ tls }) => tls !== 'off');
@@ -32,7 +32,7 @@ const checksUsers: Effect = ({ accessControl, clientAuthentication }) =>
   accessControl === 'on' || clientAuthentication === 'required';
 
 /** By value. A setting without any only refines a protection that another one turns on. */
-const EFFECTS: Record<keyof typeof SECURITY, Record<string, Effect>> = {
+const EFFECTS: Record<SecuritySetting, Record<string, Effect>> = {
   clientTls: { optional: hasTls, required: requiresTls },
   peerTls: { required: ({ peerTls, tlsCaFile }) => peerTls === 'required' && tlsCaFile !== '' },
   httpTls: { required: ({ httpTls, tlsKeyFile }) => httpTls === 'required' && tlsKeyFile !== '' },

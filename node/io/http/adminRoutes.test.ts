@@ -58,7 +58,8 @@ afterEach(() => server.close());
 test('with access control on, only the token in the file opens the API', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'walrus-token-'));
   const tokenFile = join(folder, 'token');
-  const [first, second] = ['5be1c07a93d24f68b0a7e3c19d4f2a86', '9f2c41d07be3a8565c10e4fd72b9a3c8'];
+  const first = '5be1c07a93d24f68b0a7e3c19d4f2a86';
+  const second = '9f2c41d07be3a8565c10e4fd72b9a3c8';
   const lines: unknown[] = [];
   const logger = { log: (...line: unknown[]) => void lines.push(line[2]) };
   const clock = new ClockScope(new RealClock());

@@ -49,16 +49,18 @@ function knowsSetting(version: string): boolean {
 }
 
 /** Whether its node has refused to start without the setting, or would after a restart. */
-function needsSetting(
-  { cluster, admin }: Observed,
-  { ordinal, access, tls, lastEnd }: PodView,
-): boolean {
-  const node = admin.nodes.get(ordinal);
-  if ([lastEnd?.words, node?.waitReason].some((said) => said?.includes(FLAG) === true)) return true;
+function needsSetting({ cluster, admin }: Observed, pod: PodView): boolean {
+  const node = admin.nodes.get(pod.ordinal);
+  const said = [pod.lastEnd?.words, node?.waitReason];
+  if (said.some((words) => words?.includes(FLAG) === true)) return true;
+  return isLowered(cluster, pod) && node !== undefined && knowsSetting(node.version);
+}
+
+function isLowered(cluster: WalrusCluster, { access, tls }: PodView): boolean {
   const { accessControl, authentication } = cluster.spec.security ?? {};
-  const isLowered =
+  return (
     (access.mode === 'Enforced' && accessControl !== 'Enforced') ||
     (access.isAuthenticationRequired && authentication?.required !== true) ||
-    (tls.clients === 'Required' && asksForPlaintext(cluster));
-  return isLowered && node !== undefined && knowsSetting(node.version);
+    (tls.clients === 'Required' && asksForPlaintext(cluster))
+  );
 }
