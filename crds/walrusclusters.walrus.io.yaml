@@ -1672,9 +1672,8 @@ spec:
                         certificateLifetime:
                           type: string
                           maxLength: 16
-                          default: 90d
-                          description: How long a certificate is valid. It is renewed when a third of this time is left. cert-manager needs at
-                            least 1h. From 10m to 730d.
+                          description: "How long a certificate is valid. It is renewed once a third of this time has passed. cert-manager needs at
+                            least 1h. Default: 365d. From 10m to 730d."
                           x-kubernetes-validations:
                             - rule: "self.matches('^[0-9]+(d|h|m|s|ms)$') && [double(self.find('^[0-9]+')) * {'': 1.0, 'd': 86400000.0, 'h':
                                 3600000.0, 'm': 60000.0, 's': 1000.0, 'ms': 1.0}[self.find('[A-Za-z]*$')]].all(v, v >=
@@ -2209,6 +2208,31 @@ spec:
                         maxLength: 1024
                         type: string
                         description: Comma-separated bootstrap servers.
+                certificates:
+                  type: object
+                  description: The certificate that the pods mount, and its CA. Absent without TLS.
+                  required:
+                    - expiresAt
+                  properties:
+                    expiresAt:
+                      format: date-time
+                      type: string
+                      description: When the nodes' certificate expires, unless it is renewed.
+                    caId:
+                      maxLength: 32
+                      type: string
+                      description: The id of the key of the operator's CA, for the annotation `walrus.io/confirm-ca`.
+                    caExpiresAt:
+                      format: date-time
+                      type: string
+                      description: When that CA expires. It is renewed three years earlier.
+                    caPhase:
+                      type: string
+                      enum:
+                        - TrustingNewCa
+                        - AwaitingConfirmation
+                        - RetiringOldCa
+                      description: The phase of a replacement of that CA. Absent when none is in progress.
                 objectStore:
                   type: object
                   description: Tiered storage and backups. Updated after each backup, otherwise at most once a minute, and kept while the

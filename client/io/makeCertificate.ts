@@ -6,6 +6,7 @@ import {
   X509Certificate,
   createHash,
   createPrivateKey,
+  createPublicKey,
   generateKeyPairSync,
   randomBytes,
   sign,
@@ -56,8 +57,19 @@ export const TRUE = tagged(0x01, Uint8Array.of(0xff));
 
 /** Makes a new key and its certificate. @param issuer - null: it signs itself. */
 export function issue(content: Content, issuer: KeyPair | null): KeyPair {
+  const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
+  return certify(content, privateKey, issuer);
+}
+
+/** Makes another certificate for the name and the key of an authority that was made here. */
+export function reissue(content: Omit<Content, 'name'>, authority: KeyPair): KeyPair {
+  const name = commonNameOf(new X509Certificate(authority.certificate));
+  return certify({ ...content, name }, createPrivateKey(authority.key), null);
+}
+
+function certify(content: Content, privateKey: KeyObject, issuer: KeyPair | null): KeyPair {
   const { name, fromMs, untilMs, extensions } = content;
-  const { privateKey, publicKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
+  const publicKey = createPublicKey(privateKey);
   const subjectKey = publicKey.export({ type: 'spki', format: 'der' });
   const by = issuer === null ? null : new X509Certificate(issuer.certificate);
   const issuerKey = by?.publicKey.export({ type: 'spki', format: 'der' }) ?? subjectKey;

@@ -175,6 +175,18 @@ export const CONDITION_REASONS = {
       'ACLs are not enforced, so anybody who reaches the client port can do anything: see docs/kubernetes-security.md. This does not affect Ready.',
     NoPods: 'The cluster has no pods yet.',
   },
+  CertificatesValid: {
+    Valid: "The nodes' certificate is valid until status.certificates.expiresAt.",
+    NotRequested: 'No port has TLS.',
+    NoCertificate: 'No pod mounts a readable certificate yet: see ConfigurationValid.',
+    ExpiresSoon:
+      "The nodes' certificate has under a fifth of its lifetime, and at most 30 days, left. Renew it, check its issuer, or confirm the new CA. This does not affect Ready.",
+    Expired: "The nodes' certificate has expired, so new TLS connections fail. Renew it.",
+    TrustingNewCa: 'The CA is being replaced. Nodes and users are getting both CAs.',
+    AwaitingConfirmation:
+      'The new CA signs for the nodes once you confirm that the clients trust it: see docs/kubernetes-security.md.',
+    RetiringOldCa: 'The new CA has signed. The old one is removed within ten minutes.',
+  },
   GrantsEnforced: {
     NotRequested: 'spec.grants is empty.',
     Enforced:
@@ -245,7 +257,7 @@ export const CONDITION_REASONS = {
     UnmatchedNames:
       'The operator manages the cluster. A name in spec.pausedTopics or spec.pausedUsers matches no object, so check its spelling.',
     SpecPaused:
-      'spec.paused is set, so the operator changes nothing but the disruption budget. Pods that are re-created come back as they were.',
+      'spec.paused is set, so the operator only maintains the disruption budget and renews certificates. Pods that are re-created come back as they were.',
   },
 } as const satisfies Readonly<Record<string, Readonly<Record<string, string>>>>;
 

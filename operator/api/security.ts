@@ -47,12 +47,17 @@ export function hasTls(modes: TlsModes): boolean {
 }
 
 /** What the spec asks for. */
-export function wantedTls({ metadata, spec }: WalrusCluster): PodTls {
-  const { issuerRef, ...tls } = { ...DISABLED, ...spec.security?.tls };
+export function wantedTls(cluster: WalrusCluster): PodTls {
+  const { issuerRef, ...tls } = { ...DISABLED, ...cluster.spec.security?.tls };
   if (!hasTls(tls)) return NO_TLS;
   const { clients, nodes, http } = tls;
-  const { secretName = `${metadata.name}-tls${ofIssuer(issuerRef)}` } = tls;
+  const { secretName = `${issuedSecretOf(cluster)}${ofIssuer(issuerRef)}` } = tls;
   return { clients, nodes, http, secretName };
+}
+
+/** The Secret with the nodes' certificate, if the operator issues it. */
+export function issuedSecretOf({ metadata }: WalrusCluster): string {
+  return `${metadata.name}-tls`;
 }
 
 /** Another issuer has another Secret: the operator exchanges it while pods trust both CAs. */

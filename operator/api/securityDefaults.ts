@@ -13,8 +13,7 @@ export type ClientDefault = 'Closed' | 'Open';
 
 type Security = NonNullable<WalrusClusterSpec['security']>;
 
-/** As the CRD has it for a `tls` that is given. */
-const CERTIFICATE_LIFETIME = '90d';
+const CERTIFICATE_LIFETIME = '365d';
 
 /** Returns null until the operator has recorded it. Only the exact word opens a port. */
 export function clientDefaultOf({ metadata }: WalrusCluster): ClientDefault | null {

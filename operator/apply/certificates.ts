@@ -1,6 +1,12 @@
 /** Makes the certificates of clusters: a CA for each, one for its nodes, and those of users. */
 import { bitString, integer, objectId, sequence } from '../../base/certificates/der.ts';
-import { TRUE, extension, hostsExtension, issue } from '../../client/io/makeCertificate.ts';
+import {
+  TRUE,
+  extension,
+  hostsExtension,
+  issue,
+  reissue,
+} from '../../client/io/makeCertificate.ts';
 import type { KeyPair, Validity } from '../../client/io/makeCertificate.ts';
 
 const SERVER = '1.3.6.1.5.5.7.3.1';
@@ -8,13 +14,20 @@ const CLIENT = '1.3.6.1.5.5.7.3.2';
 
 /** Makes an authority that signs certificates of nodes, but no other authorities. */
 export function makeAuthority(name: string, validity: Validity): KeyPair {
-  const limits = sequence(TRUE, integer(0));
-  const extensions = [
-    extension('constraints', limits, { isCritical: true }),
+  return issue({ name, ...validity, extensions: authorityExtensions() }, null);
+}
+
+/** Keeps its name and key, so that either of its certificates verifies whatever it has signed. */
+export function renewAuthority(authority: KeyPair, validity: Validity): KeyPair {
+  return reissue({ ...validity, extensions: authorityExtensions() }, authority);
+}
+
+function authorityExtensions(): readonly Uint8Array[] {
+  return [
+    extension('constraints', sequence(TRUE, integer(0)), { isCritical: true }),
     // keyCertSign and cRLSign
     extension('keyUsage', bitString(Uint8Array.of(0x06), 1), { isCritical: true }),
   ];
-  return issue({ name, ...validity, extensions }, null);
 }
 
 /**

@@ -1,12 +1,13 @@
 /** Issues and renews the client certificates of WalrusUsers, with the operator's CA. */
-import { wantedTls } from '../api/security.ts';
+import { X509Certificate } from 'node:crypto';
+import { issuedSecretOf } from '../api/security.ts';
 import type { WalrusCluster } from '../api/walrusCluster.ts';
 import { ownSecretOf, userNameOf } from '../api/walrusUser.ts';
 import type { WalrusUser } from '../api/walrusUser.ts';
 import { REGISTRY_KEYS, clientProperties } from '../desired/clientProperties.ts';
 import { bootstrapAddressOf, namesOf, registryAddressOf } from '../desired/names.ts';
-import { certificateView } from '../observe/certificates.ts';
-import { nextUserValidity } from '../plan/security/certificates.ts';
+import { certificateView, trustView } from '../observe/certificates.ts';
+import { nextUserValidity } from '../plan/security/issuance.ts';
 import { makeClientCertificate } from './certificates.ts';
 import { ClusterSecrets } from './clusterSecrets.ts';
 import type { ClusterSecretsOptions, Texts } from './clusterSecrets.ts';
@@ -29,13 +30,12 @@ export class UserCertificates {
     const secret = await this.#secrets.read(cluster, beside(user, name));
     if (isForeign(secret, user)) return `The Secret ${name} belongs to something else. Delete it`;
     const signer = await this.#read(cluster, namesOf(cluster).authority);
-    const nodes = await this.#read(cluster, wantedTls(cluster).secretName);
     const { 'tls.crt': authority = '', 'tls.key': key = '' } = signer;
-    const against = { authority, isForPeers: false };
-    const ofNodes = certificateView(name, nodes, against);
-    if (!ofNodes.trustsAuthority) return "The cluster's CA is not ready yet";
-    let texts = { ...secret?.texts, ...contactOf(cluster, user, nodes['ca.crt'] ?? '') };
-    const present = certificateView(name, texts, against);
+    const nodes = await this.#secrets.read(cluster, issuedSecretOf(cluster));
+    const ofNodes = trustView(issuedSecretOf(cluster), nodes, authority);
+    if (ofNodes.certificate?.trustsAuthority !== true) return "The cluster's CA is not ready yet";
+    let texts = { ...secret?.texts, ...contactOf(cluster, user, nodes?.texts['ca.crt'] ?? '') };
+    const present = certificateView(name, texts, { authority, isForPeers: false });
     const validity = nextUserValidity(cluster, { present, ofNodes }, nowMs);
     if (validity !== null) {
       const content = { name: userNameOf(user), ...validity };
@@ -46,6 +46,20 @@ export class UserCertificates {
     if (!isUpToDate(secret, secretOf(cluster, user), texts))
       await this.#secrets.write(cluster, secretOf(cluster, user), texts);
     return null;
+  }
+
+  /**
+   * Like `keep`, but only for a certificate that the CA has already issued to this very user. It
+   * grants nothing new, so it needs no check of the user's spec.
+   * @throws {KubeError}, {Deposed}
+   */
+  async renew(cluster: WalrusCluster, user: WalrusUser, nowMs: number): Promise<void> {
+    const name = ownSecretOf(user);
+    const { texts = {} } = (await this.#secrets.read(cluster, beside(user, name))) ?? {};
+    const { 'tls.crt': authority = '' } = await this.#read(cluster, namesOf(cluster).authority);
+    if (!certificateView(name, texts, { authority, isForPeers: false }).isOfAuthority) return;
+    const { subject } = new X509Certificate(texts['tls.crt'] ?? '').toLegacyObject();
+    if (subject.CN === userNameOf(user)) await this.keep(cluster, user, nowMs);
   }
 
   async #read(cluster: WalrusCluster, name: string): Promise<Texts> {

@@ -115,6 +115,18 @@ export class UserKeeper {
       : await this.#keepWithoutPassword(visit, user);
   }
 
+  /** Renews the certificate of a user in a paused cluster. */
+  async renewCertificate(cluster: WalrusCluster, user: WalrusUser): Promise<void> {
+    if (isUserPaused(cluster, userNameOf(user))) return;
+    try {
+      await this.#certificates.renew(cluster, user, this.#options.clock.wallMs());
+    } catch (error) {
+      if (!isOwnProblem(user, error)) throw error;
+      const message = `The certificate could not be renewed: ${error.message}`;
+      await this.#options.events.record(user, { type: 'Warning', reason: 'Refused', message });
+    }
+  }
+
   /** Applies only what takes rights away. */
   async restrict(visit: Visit, declared: WalrusUser): Promise<void> {
     await this.#change(visit, withinGrant(visit.cluster, declared).user, 'restrict');

@@ -7,7 +7,7 @@ import type { Logger } from '../../base/system/log.ts';
 import { isOfTeam } from '../api/declared.ts';
 import { OPERATOR_USER } from '../api/security.ts';
 import type { UserJudgement } from '../api/userReasons.ts';
-import { userNameOf } from '../api/walrusUser.ts';
+import { authenticationOf, userNameOf } from '../api/walrusUser.ts';
 import type { WalrusUser } from '../api/walrusUser.ts';
 import { ClusterSecrets } from '../apply/clusterSecrets.ts';
 import { Ledger } from '../apply/ledger.ts';
@@ -96,7 +96,9 @@ export class UserReconciler {
     if (!cluster.spec.paused)
       return await this.#visit(place, { ...given, users, managed, owners, schedule });
     await this.#reportAll(users, ['Unknown', 'ClusterPaused', PAUSED]);
-    return null;
+    const certified = users.filter((user) => authenticationOf(user) === 'Certificate');
+    for (const user of certified) await this.#keeper.renewCertificate(cluster, user);
+    return certified.length === 0 ? null : PAUSED_RENEWAL_MS;
   }
 
   async #visit({ cluster, addresses, access }: Reachable, declared: Declarations): Promise<number> {
@@ -237,6 +239,8 @@ export class UserReconciler {
 }
 
 const RESERVED = `The operator authenticates as ${OPERATOR_USER}. Create the WalrusUser with another name`;
+/** How often a paused cluster's users are checked for certificates that are due. */
+const PAUSED_RENEWAL_MS = 60_000;
 const PAUSED = 'Unset spec.paused on the WalrusCluster to reconcile this user';
 
 function asKubeError(error: unknown): KubeError {

@@ -3,7 +3,7 @@
  * and each look reads one. So users with nothing to do take turns, a few in each pass.
  */
 import type { WalrusUser } from '../api/walrusUser.ts';
-import { userNameOf } from '../api/walrusUser.ts';
+import { authenticationOf, userNameOf } from '../api/walrusUser.ts';
 import { withinGrant } from '../plan/grants/teamUsers.ts';
 import { foundOf, userChange } from '../plan/security/users.ts';
 import type { Visit } from './userKeeper.ts';
@@ -41,6 +41,9 @@ function isIdle({ cluster, known }: Visit, user: WalrusUser): boolean {
   const isReady =
     status?.conditions[0]?.status === 'True' && status.observedGeneration === metadata.generation;
   if (!isReady || spec.password !== undefined) return false;
+  // Every certificate must be from a new CA before the confirmation is requested.
+  const isCaNew = cluster.status?.certificates?.caPhase === 'TrustingNewCa';
+  if (isCaNew && authenticationOf(user) === 'Certificate') return false;
   return userChange(withinGrant(cluster, user).user, foundOf(known, userNameOf(user))) === null;
 }
 

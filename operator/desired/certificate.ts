@@ -1,4 +1,5 @@
 /** The order for cert-manager (its API: https://cert-manager.io/docs/usage/certificate/). */
+import { RENEWAL_SHARE } from '../api/certificates.ts';
 import { certificateSource, wantedTls } from '../api/security.ts';
 import type { WalrusCluster } from '../api/walrusCluster.ts';
 import { durationMs } from './duration.ts';
@@ -10,8 +11,6 @@ import type { KubernetesObject } from './types.ts';
 
 /** An API server without cert-manager does not have it. */
 export const CERTIFICATE_KIND = 'Certificate';
-/** As the operator does it for its own certificates. */
-const RENEWAL_SHARE = 1 / 3;
 
 /**
  * Nothing, unless the spec names an issuer.
@@ -43,7 +42,7 @@ export function certificates(
           usages: ['digital signature', 'server auth', 'client auth'],
           privateKey: { algorithm: 'ECDSA', size: 256, rotationPolicy: 'Always' },
           duration: goDuration(lifetimeMs),
-          renewBefore: goDuration(lifetimeMs * RENEWAL_SHARE),
+          renewBefore: goDuration(lifetimeMs - lifetimeMs * RENEWAL_SHARE),
         },
       },
     ),

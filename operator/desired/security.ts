@@ -69,6 +69,11 @@ export function certificateNames(cluster: WalrusCluster): readonly string[] {
   return [...own, ...listenerNames(cluster), ...(cluster.spec.security?.tls?.dnsNames ?? [])];
 }
 
+/** Whether a certificate with these names is valid for a host. A wildcard stands for one label. */
+export function covers(names: readonly string[], host: string): boolean {
+  return names.includes(host) || names.includes(`*${host.slice(host.indexOf('.'))}`);
+}
+
 export function securityVariables(cluster: WalrusCluster, tls: PodTls): Variables {
   return {
     ...tlsVariables(cluster, tls),

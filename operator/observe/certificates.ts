@@ -5,13 +5,14 @@
 import { X509Certificate, createHash } from 'node:crypto';
 import { messageOf } from '../../base/errors.ts';
 import { isIssuer, readTlsFiles, trustProblem } from '../../client/io/tlsFiles.ts';
-import type { CertificateView } from './types.ts';
+import { TRUSTED_SINCE_ANNOTATION } from '../api/certificates.ts';
+import type { AuthorityView, CertificateView, IssuedView, Validity } from './types.ts';
 
 /** How many Secrets are remembered. */
 const REMEMBERED_MAX = 1000;
+const ID_LENGTH = 16;
 
 type Texts = Readonly<Record<string, string>>;
-type Validity = Pick<CertificateView, 'fromMs' | 'untilMs'>;
 
 interface Found extends CertificateView {
   /** Its extended key usage does not allow a client to show it. */
@@ -21,7 +22,14 @@ interface Found extends CertificateView {
 const CLIENT_PURPOSE = '1.3.6.1.5.5.7.3.2';
 const FOR_SERVERS_ONLY =
   'it is for servers only, and nodes are also clients of each other. Add the usage client auth';
-const UNKNOWN = { fromMs: 0, untilMs: 0, names: [], isOfAuthority: false, trustsAuthority: false };
+const UNKNOWN = {
+  fromMs: 0,
+  untilMs: 0,
+  names: [],
+  isOfAuthority: false,
+  trustsAuthority: false,
+  trustsOthers: false,
+};
 
 /** By a digest of the texts, so that no key stays in memory. */
 function remembered<T>(find: (name: string, texts: Texts, authority: string) => T): typeof find {
@@ -79,20 +87,40 @@ const foundIn = remembered<Found>((name, texts, authority) => {
       problem: untrusted === null ? null : `it ${untrusted}`,
       isOfAuthority: signer !== null && isIssuer(signer, own),
       trustsAuthority: authorities.some(({ raw }) => signer?.raw.equals(raw) === true),
+      trustsOthers: authorities.some(
+        ({ publicKey }) => signer?.publicKey.equals(publicKey) === false,
+      ),
     };
   } catch (error) {
     return { ...UNKNOWN, isForServersOnly: false, problem: messageOf(error) };
   }
 });
 
-const validityOfText = remembered<Validity | null>((_, { pem = '' }) => {
+/** What the Secret of the nodes says about the operator's CA, which is given in PEM. */
+export function trustView(
+  name: string,
+  secret: { readonly texts: Texts; readonly annotations: Texts } | null,
+  authority: string,
+): Pick<IssuedView, 'certificate' | 'trustedSinceMs'> {
+  const notedMs = Date.parse(secret?.annotations[TRUSTED_SINCE_ANNOTATION] ?? '');
+  return {
+    certificate: secret && certificateView(name, secret.texts, { authority, isForPeers: true }),
+    // Without the note, the CA has been trusted since it was created.
+    trustedSinceMs: Number.isNaN(notedMs) ? (authorityView(authority)?.fromMs ?? 0) : notedMs,
+  };
+}
+
+const viewOfText = remembered<AuthorityView | null>((_, { pem = '' }) => {
   const certificate = parsed(pem);
-  return certificate === null ? null : validityOf(certificate);
+  if (certificate === null) return null;
+  const key = certificate.publicKey.export({ type: 'spki', format: 'der' });
+  const id = createHash('sha256').update(key).digest('hex').slice(0, ID_LENGTH);
+  return { ...validityOf(certificate), id };
 });
 
 /** @returns null if it cannot be read. */
-export function authorityView(pem: string): Validity | null {
-  return pem === '' ? null : validityOfText('', { pem }, '');
+export function authorityView(pem: string): AuthorityView | null {
+  return pem === '' ? null : viewOfText('', { pem }, '');
 }
 
 function validityOf({ validFrom, validTo }: X509Certificate): Validity {

@@ -3,7 +3,7 @@
  * plan gets only facts about them.
  */
 import { parseAdminTokens } from '../../client/io/adminToken.ts';
-import { certificateSource, hasAccessControl, wantedTls } from '../api/security.ts';
+import { certificateSource, hasAccessControl, issuedSecretOf, wantedTls } from '../api/security.ts';
 import type { PodTls } from '../api/security.ts';
 import type { WalrusCluster } from '../api/walrusCluster.ts';
 import { namesOf } from '../desired/names.ts';
@@ -12,7 +12,7 @@ import { isKubeError } from '../kube/api.ts';
 import type { KubeApi } from '../kube/api.ts';
 import type { Stored } from '../kube/listWatch.ts';
 import { kindOf, objectPath } from '../kube/paths.ts';
-import { authorityView, certificateView } from './certificates.ts';
+import { authorityView, certificateView, trustView } from './certificates.ts';
 import { NO_SECURITY } from './types.ts';
 import type { SecurityView } from './types.ts';
 import { childView, controllerOf } from './views.ts';
@@ -94,7 +94,8 @@ export async function readSecrets(
   const { access, authority, bundle } = namesOf(cluster);
   const ofTls = [wanted, ...present.map(({ secretName }) => secretName)];
   const own = ownSecrets(cluster, present);
-  const names = new Set([...ofTls, ...own].filter((name) => name !== ''));
+  const ofIssuer = ofTls.includes(issuedSecretOf(cluster)) ? [authority] : [];
+  const names = new Set([...ofTls, ...own, ...ofIssuer].filter((name) => name !== ''));
   const found = new Map<string, SecretTexts>();
   try {
     for (const name of names) {
@@ -112,12 +113,15 @@ export async function readSecrets(
     token: adminTokenOf(found.get(access)),
     password: hasAccessControl(cluster) ? textOf(access, PASSWORD_KEY) : '',
   };
-  const signer = own.includes(authority) ? textOf(authority, 'tls.crt') : '';
+  const issued = issuedView(cluster, present, found);
+  const signer = issued === null ? '' : textOf(authority, 'tls.crt');
   const certificate = found.get(wanted);
   const use = { authority: signer, isForPeers: wantedTls(cluster).nodes !== 'Disabled' };
   const security = {
     certificate: certificate === undefined ? null : certificateView(wanted, certificate.texts, use),
     authority: authorityView(signer),
+    issued,
+    mounted: firstToExpire(present, found),
     isAuthorityRetained: found.get(authority)?.ownerUid === '',
     isBundleDue: own.includes(bundle) && textOf(bundle, 'ca.crt') !== keys.ca,
     hasAccess: keys.token !== '' && textOf(access, PASSWORD_KEY) !== '',
@@ -125,6 +129,35 @@ export async function readSecrets(
     problem: null,
   };
   return { keys, security };
+}
+
+type Found = ReadonlyMap<string, SecretTexts>;
+
+/** Pods keep the operator's certificate while the spec names another one that they cannot get. */
+function issuedView(
+  cluster: WalrusCluster,
+  present: readonly PodTls[],
+  found: Found,
+): SecurityView['issued'] {
+  const name = issuedSecretOf(cluster);
+  const secret = found.get(name) ?? null;
+  const authority = found.get(namesOf(cluster).authority);
+  const isNamed = wantedTls(cluster).secretName === name;
+  const isWanted = isNamed && certificateSource(cluster) === 'operator';
+  const isMounted = present.some(({ secretName }) => secretName === name);
+  const isLeftOver = !isNamed && isMounted && secret?.isOwn === true && authority?.isOwn === true;
+  if (!isWanted && !isLeftOver) return null;
+  return { ...trustView(name, secret, authority?.texts['tls.crt'] ?? ''), isWanted, isMounted };
+}
+
+function firstToExpire(present: readonly PodTls[], found: Found): SecurityView['mounted'] {
+  const all = [...new Set(present.map(({ secretName }) => secretName))].flatMap((secretName) => {
+    const { texts = {} } = found.get(secretName) ?? {};
+    const use = { authority: '', isForPeers: false };
+    const { fromMs, untilMs } = certificateView(secretName, texts, use);
+    return untilMs === 0 ? [] : [{ secretName, fromMs, untilMs }];
+  });
+  return all.toSorted((a, b) => a.untilMs - b.untilMs)[0] ?? null;
 }
 
 /** Returns the token that clients send: during a rotation, the Secret has several. '' if none. */

@@ -208,9 +208,7 @@ export interface LeavingNode {
 }
 
 /** The certificate in a Secret. */
-export interface CertificateView {
-  readonly fromMs: number;
-  readonly untilMs: number;
+export interface CertificateView extends Validity {
   /** DNS names, also with a wildcard, and IP addresses. */
   readonly names: readonly string[];
   /** Why nodes could not use the Secret, as the end of a sentence; null if they can. */
@@ -219,6 +217,30 @@ export interface CertificateView {
   readonly isOfAuthority: boolean;
   /** Whether whoever uses the Secret trusts that authority. */
   readonly trustsAuthority: boolean;
+  /** Whether they trust a CA with another key. */
+  readonly trustsOthers: boolean;
+}
+
+export interface Validity {
+  readonly fromMs: number;
+  readonly untilMs: number;
+}
+
+export interface AuthorityView extends Validity {
+  /** A digest of its public key, which a renewal keeps. */
+  readonly id: string;
+}
+
+/** The Secret in which the operator keeps a certificate for the nodes. */
+export interface IssuedView {
+  /** null: the Secret does not exist. */
+  readonly certificate: CertificateView | null;
+  /** When the present CA was added to it. */
+  readonly trustedSinceMs: number;
+  /** Whether the spec asks for this Secret. */
+  readonly isWanted: boolean;
+  /** Whether a pod has it. */
+  readonly isMounted: boolean;
 }
 
 /** Facts about the Secrets of a cluster, and nothing secret. */
@@ -226,7 +248,11 @@ export interface SecurityView {
   /** Of the Secret that the spec asks for; null: there is none. */
   readonly certificate: CertificateView | null;
   /** The authority that the operator has made; null: there is none, or it cannot be used. */
-  readonly authority: Pick<CertificateView, 'fromMs' | 'untilMs'> | null;
+  readonly authority: AuthorityView | null;
+  /** null: neither the spec nor a pod needs a certificate of that authority. */
+  readonly issued: IssuedView | null;
+  /** Of the certificates that pods have, the one that expires first. */
+  readonly mounted: (Validity & { readonly secretName: string }) | null;
   /** Whether the Secret of that CA has no owner, so that it outlives the WalrusCluster. */
   readonly isAuthorityRetained: boolean;
   /** Whether pods have another certificate than the spec's, and the bundle lacks a CA of either. */
@@ -300,6 +326,8 @@ export interface Observed {
 export const NO_SECURITY: SecurityView = {
   certificate: null,
   authority: null,
+  issued: null,
+  mounted: null,
   hasAccess: false,
   foreign: [],
   problem: null,

@@ -18,6 +18,7 @@ import {
   isLongUnknown,
   unreadableRecords,
 } from './replication/fullyReplicated.ts';
+import { certificatesValid } from './security/certificateStatus.ts';
 import { portsClosed } from './security/openPorts.ts';
 import { isRoutine } from './routine.ts';
 import { isRejoining } from './volumes/rejoining.ts';
@@ -62,6 +63,7 @@ export function conditionsOf(
     UpgradeBlocked: found(findings, 'UpgradeBlocked', 'True') ?? ['False', 'NotBlocked', ''],
     ConfigurationValid: found(findings, 'ConfigurationValid', 'False') ?? ['True', 'Valid', ''],
     PortsClosed: portsClosed(situation.observed),
+    CertificatesValid: certificatesValid(situation.observed),
     GrantsEnforced: grantsEnforced(situation.observed),
     Monitored: found(findings, 'Monitored', 'False') ?? monitored(situation),
     ListenersReady: toldOutside(situation),

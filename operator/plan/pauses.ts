@@ -6,7 +6,7 @@ import type { Observed } from '../observe/types.ts';
 export function paused({ cluster: { spec }, declared }: Observed): Judgement<'Paused'> {
   if (spec.paused) {
     const message =
-      'spec.paused is set: the cluster will not heal, and the operator only maintains the disruption budget';
+      'spec.paused is set: the cluster will not heal, and the operator only maintains the disruption budget and renews certificates';
     return ['True', 'SpecPaused', message];
   }
   const problems = [

@@ -10,6 +10,7 @@ import { toClusterStatus } from './grants/storageQuotas.ts';
 import { bootstrapServers } from './listeners.ts';
 import { moveStatusOf } from './move/moveStatus.ts';
 import { storeStatusOf } from './objectStore.ts';
+import { certificateStatusOf } from './security/certificateStatus.ts';
 import { situationOf } from './situation.ts';
 import type { Place } from './situation.ts';
 import type { Plan } from './types.ts';
@@ -41,6 +42,7 @@ export function statusOf(desired: Desired, observed: Observed, plan: Plan): Walr
     })),
     bootstrapServers: bootstrapAddressOf(cluster),
     ...listenersOf(observed),
+    ...certificateStatusOf(observed),
     ...storeStatusOf(observed),
     ...toClusterStatus(observed.admin.cluster?.storageQuotas),
     ...moveStatusOf(situation),

@@ -4,11 +4,19 @@
  */
 import type { WalrusClusterStatus } from '../api/walrusCluster.ts';
 import { FIRST_ORDINAL } from '../desired/names.ts';
+import { caEvents } from './security/certificateStatus.ts';
 import type { Event } from './types.ts';
 
 type Status = Pick<
   WalrusClusterStatus,
-  'nodes' | 'operation' | 'conditions' | 'targetVersion' | 'move' | 'completedMove' | 'featureLevel'
+  | 'nodes'
+  | 'operation'
+  | 'conditions'
+  | 'targetVersion'
+  | 'move'
+  | 'completedMove'
+  | 'featureLevel'
+  | 'certificates'
 >;
 type Condition = WalrusClusterStatus['conditions'][number];
 
@@ -21,6 +29,7 @@ export function transitions(last: Status | undefined, next: Status): readonly Ev
     ...finalization(last, next),
     ...losses(last, next),
     ...lostRecords(last, next),
+    ...caEvents(last, next),
     ...refusals(last, next),
   ];
 }
@@ -125,7 +134,7 @@ function refusals(last: Status | undefined, next: Status): readonly Event[] {
   const bad = [
     find(next, 'UpgradeBlocked', 'True'),
     ...next.conditions.filter(({ reason }) => ANNOUNCED.has(reason)),
-    ...['ConfigurationValid', 'ObjectStoreReady', 'Restored'].map((type) =>
+    ...['ConfigurationValid', 'CertificatesValid', 'ObjectStoreReady', 'Restored'].map((type) =>
       find(next, type, 'False'),
     ),
   ];

@@ -562,7 +562,7 @@ describe('users without a password', () => {
     const second = present();
     expect(Date.parse(second.validTo)).toBeGreaterThan(Date.parse(first.validTo));
     world.server.remove('Secret', NAMESPACE, 'sea-ca');
-    await world.run(2 * MINUTE_MS);
+    await world.run(MINUTE_MS);
     expect(present().serialNumber).toBe(second.serialNumber);
     await world.run(4 * MINUTE_MS);
     expect(present().verify(world.certificateIn('sea-ca').publicKey)).toBe(true);

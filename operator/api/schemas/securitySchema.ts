@@ -16,7 +16,7 @@ import {
 } from './fields.ts';
 import { TOKEN_FIELDS } from './identitySchema.ts';
 import { TLS_MODES, authentication, principalMappingRules } from './loginSchema.ts';
-import { amount } from './nodeSettings.ts';
+import { optionalAmount } from './nodeSettings.ts';
 
 const MINUTE = 60_000;
 const DAY = 86_400_000;
@@ -25,11 +25,11 @@ const SUPER_USERS_MAX = 16;
 const NAMESPACES_MAX = 32;
 
 const CERTIFICATE_LIFETIME = duration({
-  default: 90 * DAY,
+  default: 365 * DAY,
   min: 10 * MINUTE,
   max: 730 * DAY,
   description:
-    'How long a certificate is valid. It is renewed when a third of this time is left. cert-manager needs at least 1h.',
+    'How long a certificate is valid. It is renewed once a third of this time has passed. cert-manager needs at least 1h. Default: 365d.',
 });
 
 const issuerRef = object({
@@ -92,7 +92,7 @@ const tls = object(
       ),
     ),
     principalMappingRules,
-    certificateLifetime: amount(CERTIFICATE_LIFETIME),
+    certificateLifetime: Type.Optional(optionalAmount(CERTIFICATE_LIFETIME)),
   },
   [
     {

@@ -110,6 +110,31 @@ const move = object({
   ),
 });
 
+const certificates = object({
+  expiresAt: described(
+    "When the nodes' certificate expires, unless it is renewed.",
+    Type.String({ format: 'date-time' }),
+  ),
+  caId: Type.Optional(
+    described(
+      "The id of the key of the operator's CA, for the annotation `walrus.io/confirm-ca`.",
+      Type.String({ maxLength: 32 }),
+    ),
+  ),
+  caExpiresAt: Type.Optional(
+    described(
+      'When that CA expires. It is renewed three years earlier.',
+      Type.String({ format: 'date-time' }),
+    ),
+  ),
+  caPhase: Type.Optional(
+    described(
+      'The phase of a replacement of that CA. Absent when none is in progress.',
+      oneOf(['TrustingNewCa', 'AwaitingConfirmation', 'RetiringOldCa']),
+    ),
+  ),
+});
+
 /** Of an object that is declared in a cluster. */
 export function readyCondition(): TUnsafe<readonly Static<typeof condition>[]> {
   return described('The condition Ready.', keyed(condition, 'type', 16));
@@ -194,6 +219,9 @@ export const status = object({
       'The bootstrap servers of each external listener that has an address.',
       listOf(listener, 16),
     ),
+  ),
+  certificates: Type.Optional(
+    described('The certificate that the pods mount, and its CA. Absent without TLS.', certificates),
   ),
   objectStore: Type.Optional(
     described(

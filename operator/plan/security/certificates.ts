@@ -1,62 +1,35 @@
-/**
- * Decides when to issue certificates, tokens and passwords, and validates supplied ones. Pure. CA
- * rotation has two phases: all nodes trust the new CA before it signs a certificate.
- */
+/** Decides which Secrets a cluster needs, and validates a supplied certificate. Pure. */
 import { certificateSource, retainsAuthority, wantedTls } from '../../api/security.ts';
 import type { WalrusCluster } from '../../api/walrusCluster.ts';
 import { CERTIFICATE_KIND } from '../../desired/certificate.ts';
-import { durationMs } from '../../desired/duration.ts';
-import { hostKey } from '../../../base/net/ipAddress.ts';
 import { FIRST_ORDINAL, nodeHost, podName } from '../../desired/names.ts';
-import { certificateNames, serverNameOf } from '../../desired/security.ts';
-import type { CertificateView, Observed, SecurityView } from '../../observe/types.ts';
-import { advertisedHosts } from '../listeners.ts';
+import { covers, serverNameOf } from '../../desired/security.ts';
+import type { Observed, SecurityView } from '../../observe/types.ts';
 import { wantedNodes } from '../move/moveState.ts';
 import type { Finding } from '../step.ts';
-
-const DAY_MS = 86_400_000;
-const AUTHORITY_MS = 3650 * DAY_MS;
-/** Exceeds the lifetime of any certificate that the CA signs. */
-const AUTHORITY_LEFT_MS = 1095 * DAY_MS;
-/** A certificate is renewed when this part of its life is left. */
-const RENEWAL_SHARE = 1 / 3;
-/** The kubelet and the nodes have read a changed Secret by then. */
-const SPREAD_MS = 10 * 60_000;
-/** Certificates are backdated to tolerate clock skew. */
-const CLOCK_SKEW_MS = 5 * 60_000;
-
-interface Validity {
-  readonly fromMs: number;
-  readonly untilMs: number;
-}
+import { issuanceOrders } from './issuance.ts';
+import type { IssuanceOrder } from './issuance.ts';
 
 /** Secrets to create or update, in this order. */
 export type SecretOrder =
   | { readonly type: 'Access' }
-  | ({ readonly type: 'Authority' } & Validity)
   /** Give the CA the retention of the volumes. */
   | { readonly type: 'Retention' }
   /** Put the CAs of these Secrets into one, for a change of the issuer. */
   | { readonly type: 'Bundle'; readonly secretNames: readonly string[] }
-  /** Add the CA to the trust bundle. */
-  | { readonly type: 'Trust' }
-  | ({
-      readonly type: 'Certificate';
-      /** Nodes may still have a certificate from the previous CA. */
-      readonly keepsFormer: boolean;
-      readonly hosts: readonly string[];
-    } & Validity);
+  | IssuanceOrder;
 
 export function secretOrders(seen: Observed): readonly SecretOrder[] {
   const { cluster, security } = seen;
   const { metadata, spec } = cluster;
-  const isLeftAlone = spec.paused || metadata.deletionTimestamp !== undefined;
-  if (isLeftAlone || security.problem !== null || security.foreign.length > 0) return [];
-  const isOwn = wantedTls(cluster).secretName !== '' && certificateSource(cluster) === 'operator';
+  const isDeleting = metadata.deletionTimestamp !== undefined;
+  if (isDeleting || security.problem !== null || security.foreign.length > 0) return [];
+  // Certificates expire during a pause, too.
+  if (spec.paused) return issuanceOrders(seen);
   return [
     ...(security.hasAccess ? [] : [{ type: 'Access' } as const]),
     ...retentionOrders(cluster, security),
-    ...(isOwn ? certificateOrders(seen) : []),
+    ...issuanceOrders(seen),
     ...bundleOrders(seen),
   ];
 }
@@ -79,82 +52,6 @@ function retentionOrders(
 ): readonly SecretOrder[] {
   const isDone = authority === null || isAuthorityRetained === retainsAuthority(cluster);
   return isDone ? [] : [{ type: 'Retention' }];
-}
-
-function certificateOrders(seen: Observed): readonly SecretOrder[] {
-  const { cluster, security, nowMs } = seen;
-  const { authority, certificate } = security;
-  const names = certificateNames(cluster);
-  const hosts = [...names, ...advertisedHosts(seen).filter((host) => !covers(names, host))];
-  const lifetimeMs = lifetimeOf(cluster);
-  const fromMs = nowMs - CLOCK_SKEW_MS;
-  const keepsFormer = certificate?.isOfAuthority === false;
-  const next = {
-    type: 'Certificate',
-    keepsFormer,
-    hosts,
-    fromMs,
-    untilMs: nowMs + lifetimeMs,
-  } as const;
-  if (authority === null || authority.untilMs - nowMs < AUTHORITY_LEFT_MS) {
-    const made = { type: 'Authority', fromMs, untilMs: nowMs + AUTHORITY_MS } as const;
-    return [made, isValid(certificate, nowMs) ? { type: 'Trust' } : next];
-  }
-  if (!isValid(certificate, nowMs)) return [next];
-  if (!certificate.trustsAuthority) return [{ type: 'Trust' }];
-  return isChanged(hosts, certificate, { authority, lifetimeMs, nowMs }) ? [next] : [];
-}
-
-function isValid(
-  certificate: CertificateView | null,
-  nowMs: number,
-): certificate is CertificateView {
-  return certificate?.problem === null && certificate.untilMs > nowMs;
-}
-
-interface Times {
-  readonly authority: Pick<CertificateView, 'fromMs'>;
-  readonly lifetimeMs: number;
-  readonly nowMs: number;
-}
-
-function lifetimeOf({ spec }: WalrusCluster): number {
-  return durationMs(spec.security?.tls?.certificateLifetime ?? '');
-}
-
-/** Whether a certificate that can be used is to be replaced. */
-function isChanged(hosts: readonly string[], certificate: CertificateView, times: Times): boolean {
-  const { authority, lifetimeMs, nowMs } = times;
-  if (certificate.isOfAuthority) return isDue(hosts, certificate, times);
-  const trustedMs = nowMs - authority.fromMs - CLOCK_SKEW_MS;
-  return trustedMs > Math.min(SPREAD_MS, lifetimeMs / 4);
-}
-
-/** Whether the certificate is expiring, has the wrong lifetime, or lacks a name. */
-function isDue(
-  hosts: readonly string[],
-  { fromMs, untilMs, names }: CertificateView,
-  { nowMs, lifetimeMs }: Omit<Times, 'authority'>,
-): boolean {
-  const leftMs = untilMs - nowMs;
-  const isOld = leftMs < (untilMs - fromMs) * RENEWAL_SHARE || leftMs > lifetimeMs;
-  const present = new Set(names.map(hostKey));
-  return isOld || hosts.some((host) => !present.has(hostKey(host)));
-}
-
-/**
- * Returns the validity of a user's next certificate; null while the present one will do. Users
- * move to a new CA after the nodes, which all trust it by then.
- */
-export function nextUserValidity(
-  cluster: WalrusCluster,
-  { present, ofNodes }: Readonly<Record<'present' | 'ofNodes', CertificateView>>,
-  nowMs: number,
-): Validity | null {
-  const lifetimeMs = lifetimeOf(cluster);
-  const isCurrent = present.isOfAuthority && !isDue([], present, { lifetimeMs, nowMs });
-  if (isValid(present, nowMs) && (isCurrent || !ofNodes.isOfAuthority)) return null;
-  return { fromMs: nowMs - CLOCK_SKEW_MS, untilMs: nowMs + lifetimeMs };
 }
 
 /** Whether pods may get the certificate that the spec names. */
@@ -208,9 +105,4 @@ function neededNames(cluster: WalrusCluster, nodeCount: number): readonly string
     nodeHost(cluster, podName(cluster, FIRST_ORDINAL + index)),
   );
   return [serverNameOf(cluster), ...hosts];
-}
-
-/** A wildcard stands for one label. */
-function covers(names: readonly string[], host: string): boolean {
-  return names.includes(host) || names.includes(`*${host.slice(host.indexOf('.'))}`);
 }
