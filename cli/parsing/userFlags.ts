@@ -1,7 +1,6 @@
 /** The flags with which every command signs in. What reads the password is loaded when needed. */
 import process from 'node:process';
 import { WalrusError, messageOf } from '../../base/errors.ts';
-import { interactive } from '../../client/net/interactivePassword.ts';
 import type { Environment, FlagSpec, Given, AuthOptions } from '../command.ts';
 import { isGiven, textOf } from '../command.ts';
 import { UsageError } from './usageError.ts';
@@ -53,13 +52,10 @@ export function parseAuthOptions(
     throw new UsageError('--password-file needs --user');
   }
   let known: Promise<string> | null = null;
-  return {
-    user,
-    ...consent,
-    password: interactive(
-      () => (known ??= passwordOf(user, file, isAtPrompt, env).catch(failWithoutRetry)),
-    ),
-  };
+  const ask = (): Promise<string> =>
+    (known ??= passwordOf(user, file, isAtPrompt, env).catch(failWithoutRetry));
+  // Without the mark, the client would time out a person at the prompt.
+  return { user, ...consent, password: Object.assign(ask, { isInteractive: true }) };
 }
 
 /** The client would retry any other error of a password function. */

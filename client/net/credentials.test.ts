@@ -1,7 +1,6 @@
 /** Password functions that take their time, against a real node. */
 import { beforeAll, expect, test } from '@jest/globals';
 import { SmallCluster } from '../testing/smallCluster.ts';
-import { interactive } from './interactivePassword.ts';
 
 const node = new SmallCluster();
 beforeAll(async () => {
@@ -34,5 +33,7 @@ test('a password function is called again after it has hung once', async () => {
 test('a slow password function, and a person at a prompt, are awaited', async () => {
   expect(await listTopicsWith(after(8000))).toMatchObject([{ name: 'orders' }]);
   const typed = after(40_000)();
-  expect(await listTopicsWith(interactive(() => typed))).toMatchObject([{ name: 'orders' }]);
+  expect(await listTopicsWith(Object.assign(() => typed, { isInteractive: true }))).toMatchObject([
+    { name: 'orders' },
+  ]);
 });

@@ -9,7 +9,6 @@ import type {
 } from '../../protocol/client/authenticate.ts';
 import { isSignedBy, provePassword, startScram } from '../../protocol/scram.ts';
 import type { ClientWorld } from '../world.ts';
-import { isInteractive } from './interactivePassword.ts';
 import { PROVIDER_MS_MAX, type TokenSource } from './tokenAuthenticator.ts';
 
 const MECHANISM = 'SCRAM-SHA-256';
@@ -55,7 +54,8 @@ function withTimeout(
   clock: Clock,
   closed: Link['closed'],
 ): UserPassword['password'] {
-  if (typeof password === 'string' || isInteractive(password)) return password;
+  // The CLI marks its function, which may wait for a person.
+  if (typeof password === 'string' || 'isInteractive' in password) return password;
   return async () => {
     const given = Promise.resolve(password());
     if (await firstOf(clock, PROVIDER_MS_MAX, [given, closed])) return await given;

@@ -3,12 +3,12 @@
  * account of its pod. All problems with it, such as a failing plugin, a missing file or an expired
  * login, are temporary failures of the request: people can fix them while the operator runs.
  */
-import fs from 'node:fs/promises';
 import type https from 'node:https';
 import type { KubeConfig } from '@kubernetes/client-node';
 import type { Clock } from '../../base/system/clock.ts';
 import { messageOf } from '../../base/errors.ts';
 import type { Logger } from '../../base/system/log.ts';
+import { readUserText } from '../../client/io/userText.ts';
 import { KubeError } from './api.ts';
 import { pluginOf } from './credentialPlugin.ts';
 import type { Identity } from './identity.ts';
@@ -95,7 +95,7 @@ async function applyIdentity(options: https.RequestOptions, user: Identity | nul
   Object.assign(headers, user?.impersonation);
   if (user?.tokenFile === undefined) return;
   try {
-    const token = (await fs.readFile(user.tokenFile, 'utf8')).trim();
+    const token = (await readUserText(user.tokenFile)).trim();
     if (token === '') throw new Error(`the token file ${user.tokenFile} is empty`);
     headers['Authorization'] = `Bearer ${token}`;
   } catch (error) {
