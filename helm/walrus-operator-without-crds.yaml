@@ -45,7 +45,7 @@ metadata:
 rules:
   - apiGroups: [walrus.io]
     resources: [walrusclusters]
-    verbs: [list, watch, patch]
+    verbs: [get, list, watch, patch]
   - apiGroups: [walrus.io]
     resources: [walrusclusters/status]
     verbs: [patch]
@@ -55,10 +55,17 @@ rules:
   - apiGroups: [walrus.io]
     resources: [walrustopics/status, walrususers/status, walrusmirrors/status]
     verbs: [patch]
+  # The finalizer of deletionPolicy: Delete. Nothing is deleted if the cluster's namespace goes.
+  - apiGroups: [walrus.io]
+    resources: [walrustopics, walrususers]
+    verbs: [patch]
+  - apiGroups: ['']
+    resources: [namespaces]
+    verbs: [get]
   # The workers of a WalrusMirror have a user of their own.
   - apiGroups: [walrus.io]
     resources: [walrususers]
-    verbs: [get, create, patch]
+    verbs: [get, create]
   # Owner references that block the owner's deletion need it, where the API server enforces that.
   - apiGroups: [walrus.io]
     resources: [walrusclusters/finalizers]

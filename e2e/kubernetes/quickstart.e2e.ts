@@ -46,10 +46,11 @@ afterAll(async () => {
       `
     kubectl delete -f examples/kubernetes --ignore-not-found
     kubectl delete deployment/billing wc/walrus --ignore-not-found
+    kubectl delete wuser,wtopic --all
     helm uninstall walrus --namespace walrus-system
     kubectl delete namespace walrus-system --wait=false
     kubectl delete pod --all --now
-    kubectl delete wuser,wtopic,pvc,secret --all
+    kubectl delete pvc,secret --all
     kubectl wait namespace/walrus-system --for=delete --timeout=2m`,
     )
     .finally(() => shell.close());

@@ -45,10 +45,11 @@ afterAll(async () => {
       .run(
         `
     kubectl delete job/hello wc/walrus --ignore-not-found
+    kubectl delete wuser --all
     kubectl delete namespace walrus-system --wait=false
     kubectl delete clusterrole,clusterrolebinding -l app.kubernetes.io/name=walrus-operator
     kubectl delete pod --all --now
-    kubectl delete wuser,pvc,secret --all
+    kubectl delete pvc,secret --all
     kubectl label namespace default pod-security.kubernetes.io/enforce-
     kubectl wait namespace/walrus-system --for=delete --timeout=2m`,
       )

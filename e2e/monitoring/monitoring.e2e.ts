@@ -15,7 +15,7 @@ import { pause, waitFor } from '../../scripts/tools/wait.ts';
 import { cacheDir } from '../kube/cache.ts';
 import { LocalCluster, suiteCluster } from '../kube/cluster.ts';
 import type { KubeCluster } from '../kube/cluster.ts';
-import { isDefinitionOurs, removeDefinition } from '../kube/definition.ts';
+import { isDefinitionOurs, releaseObjects, removeDefinition } from '../kube/definition.ts';
 import { ROOT } from '../kube/root.ts';
 import { Load } from './load.ts';
 import { OperatorProcess, runHelm, writeKubeconfig } from '../launcher/operatorProcess.ts';
@@ -104,6 +104,7 @@ describe('monitoring', () => {
     await load?.stop();
     await nodes?.end();
     await operator?.terminate();
+    await releaseObjects(kube);
     await kube.kubectl(['delete', 'namespace', NAMESPACE, '--wait', '--timeout=120s']);
     if (isOurs) await removeDefinition(kube);
     if (kube instanceof LocalCluster) await kube.recycleVolumes();

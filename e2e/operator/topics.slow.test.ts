@@ -11,13 +11,19 @@ import { connect } from '../../client/index.ts';
 import type { Client } from '../../client/index.ts';
 import { RealClock } from '../../node/io/process/realClock.ts';
 import { CLIENT_DEFAULT_ANNOTATION } from '../../operator/api/securityDefaults.ts';
-import { API_VERSION, KIND, OPERATOR_ANNOTATION } from '../../operator/api/walrusCluster.ts';
+import {
+  API_VERSION,
+  KIND,
+  OPERATOR_ANNOTATION,
+  PLURAL,
+} from '../../operator/api/walrusCluster.ts';
 import type { WalrusCluster } from '../../operator/api/walrusCluster.ts';
+import { TOPIC_KIND, TOPIC_PLURAL } from '../../operator/api/walrusTopic.ts';
 import type { WalrusTopic, WalrusTopicStatus } from '../../operator/api/walrusTopic.ts';
 import type { WalrusUser } from '../../operator/api/walrusUser.ts';
 import { Applier } from '../../operator/apply/applier.ts';
 import { EventRecorder } from '../../operator/apply/events.ts';
-import { DeletedTopics } from '../../operator/controller/deletedTopics.ts';
+import { FINALIZER } from '../../operator/controller/finalizers.ts';
 import { TopicReconciler } from '../../operator/controller/topicReconciler.ts';
 import { UserReconciler } from '../../operator/controller/userReconciler.ts';
 import { KubeError } from '../../operator/kube/api.ts';
@@ -54,7 +60,6 @@ let nodes: Cluster;
 let client: Client;
 /** The last status that was written. */
 let status: WalrusTopicStatus | undefined;
-const deleted = new DeletedTopics();
 
 beforeAll(async () => {
   folder = fs.mkdtempSync(path.join(os.tmpdir(), 'walrus-topics-'));
@@ -81,7 +86,9 @@ function reconciler(): TopicReconciler {
     if (asked.path.endsWith('/status')) {
       ({ status } = asked.body as { status: WalrusTopicStatus });
     }
-    return Promise.resolve({});
+    // All that exists is the cluster, and nothing is being deleted.
+    const resources = [PLURAL, TOPIC_PLURAL].map((name) => ({ name, verbs: ['create'] }));
+    return Promise.resolve({ resources, metadata: METADATA });
   };
   const api = { request } as unknown as KubeApi;
   const term = { isHeld: true, signal: new AbortController().signal };
@@ -89,7 +96,6 @@ function reconciler(): TopicReconciler {
   return new TopicReconciler({
     mirrors: { selecting: () => [] },
     ...world,
-    deleted,
     lease: LEASE,
     connect: connectTopics,
     resyncMs: 1000,
@@ -111,7 +117,7 @@ const UNCHANGED = { key: 'ocean/sea', revision: 0, isOutdated: () => false, isSe
 async function pass(spec: Partial<WalrusTopic['spec']>): Promise<Said> {
   const topic = {
     apiVersion: API_VERSION,
-    kind: 'WalrusTopic',
+    kind: TOPIC_KIND,
     metadata: { ...METADATA, name: 'orders' },
     spec: { cluster: 'sea', deletionPolicy: 'Delete', ...spec },
     ...(status === undefined ? {} : { status }),
@@ -123,7 +129,6 @@ async function pass(spec: Partial<WalrusTopic['spec']>): Promise<Said> {
     addresses,
     access: ACCESS,
     topics: [topic],
-    leaving: [],
   });
   const { partitions, settings, appliedSettings, conditions = [] } = status ?? {};
   const { retention, maxRecordBytes } = settings ?? {};
@@ -158,18 +163,17 @@ test(
       partitions: 3,
       said: expect.stringMatching(/^FewerPartitions .* 3 partitions/),
     });
-    const metadata = { ...METADATA, name: 'orders' };
+    const deletion = { deletionTimestamp: METADATA.creationTimestamp, finalizers: [FINALIZER] };
+    const metadata = { ...METADATA, ...deletion, name: 'orders' };
     const spec = { cluster: 'sea', deletionPolicy: 'Delete' };
-    const topic = { metadata, spec, status } as WalrusTopic;
-    deleted.note(topic, [], undefined);
+    const topic = { kind: TOPIC_KIND, metadata, spec, status } as unknown as WalrusTopic;
     const { addresses } = nodes;
     await reconciler().reconcile({
       ...UNCHANGED,
       cluster: CLUSTER,
       addresses,
       access: ACCESS,
-      topics: [],
-      leaving: [topic],
+      topics: [topic],
     });
     expect(await client.admin.listTopics()).toEqual([]);
   },
@@ -205,10 +209,11 @@ test(
     server.put({ kind: 'WalrusUser', metadata: { namespace: 'ocean', name: 'shop' }, spec });
     const declared = (): WalrusUser[] => server.all('WalrusUser') as unknown as WalrusUser[];
     const { addresses } = nodes;
+    let cluster = CLUSTER;
     const pass = async (present: WalrusUser[]): Promise<string | undefined> => {
       await users.reconcile({
         ...UNCHANGED,
-        cluster: CLUSTER,
+        cluster,
         addresses,
         access: ACCESS,
         users: present,
@@ -230,7 +235,11 @@ test(
     await own.close();
     expect(await client.admin.listAcls()).toMatchObject([{ name: 'order', pattern: 'prefix' }]);
     expect(await client.admin.listUserQuotas()).toMatchObject([{ quotas: { connections: 9 } }]);
-    await pass([]);
+    const { metadata } = server.put({ ...CLUSTER, metadata: { namespace: 'ocean', name: 'sea' } });
+    cluster = { ...CLUSTER, metadata: { ...CLUSTER.metadata, uid: metadata.uid } };
+    server.delete('WalrusUser', 'ocean', 'shop');
+    await pass(declared());
+    expect(declared()).toEqual([]);
     expect([await client.admin.listUsers(), await client.admin.listAcls()]).toEqual([[], []]);
   },
   TEST_MS_MAX,

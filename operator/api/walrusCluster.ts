@@ -57,6 +57,7 @@ export interface WalrusCluster {
     readonly generation: number;
     readonly creationTimestamp: string;
     readonly deletionTimestamp?: string;
+    readonly finalizers?: readonly string[];
     readonly labels?: Readonly<Record<string, string>>;
     readonly annotations?: Readonly<Record<string, string>>;
     /** Who has written which fields. */

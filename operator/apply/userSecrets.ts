@@ -1,6 +1,5 @@
 /** The Secrets of users: those that the operator makes, and those that people give. */
 import { createHash, randomBytes } from 'node:crypto';
-import { isDeepStrictEqual } from 'node:util';
 import { API_VERSION, CLUSTER_ID_ANNOTATION, GROUP } from '../api/walrusCluster.ts';
 import type { WalrusCluster } from '../api/walrusCluster.ts';
 import {
@@ -12,7 +11,7 @@ import {
 } from '../api/walrusUser.ts';
 import type { WalrusUser } from '../api/walrusUser.ts';
 import { PASSWORD_OMITTED, clientProperties, isLiteral } from '../desired/clientProperties.ts';
-import { bootstrapAddressOf, claimLabelsOf, namesOf, registryAddressOf } from '../desired/names.ts';
+import { bootstrapAddressOf, claimLabelsOf, registryAddressOf } from '../desired/names.ts';
 import type { KubernetesObject } from '../desired/types.ts';
 import { isRefusal } from '../kube/api.ts';
 import type { SecretPlace, SecretTexts } from '../observe/security.ts';
@@ -20,10 +19,6 @@ import { ClusterSecrets } from './clusterSecrets.ts';
 import type { ClusterSecretsOptions, Texts } from './clusterSecrets.ts';
 
 const PASSWORD_BYTES = 24;
-/** The UID of each WalrusUser, by the name of its user. */
-const UIDS_KEY = 'uids';
-/** The WalrusCluster object beside which those UIDs were seen. Absent up to release 0.5.0. */
-const OBJECT_KEY = 'clusterUid';
 /** A digest of `secretTemplate`, by which a removed key is noticed. */
 const TEMPLATE_ANNOTATION = `${GROUP}/secret-template`;
 
@@ -55,11 +50,6 @@ interface SecretContext {
   readonly isThere: boolean;
   /** Returns the password that the operator once generated, if it still works. */
   readonly recall: () => Promise<string | null>;
-}
-
-interface Change {
-  readonly before: ReadonlyMap<string, string>;
-  readonly after: ReadonlyMap<string, string>;
 }
 
 export class UserSecrets {
@@ -146,31 +136,6 @@ export class UserSecrets {
     await this.#secrets.write(cluster, secretOf(cluster, user), texts);
     const written = await this.#secrets.read(cluster, beside(user, ownSecretOf(user)));
     return written?.version ?? '';
-  }
-
-  /**
-   * The users that go with their WalrusUser, and its UID. They are written down before they are
-   * created, so that they are found again whatever happens to the operator. No finalizer keeps a
-   * namespace.
-   * @returns null if the Secret for that is not the operator's.
-   */
-  async managed(cluster: WalrusCluster): Promise<ReadonlyMap<string, string> | null> {
-    const secret = await this.#secrets.read(cluster, namesOf(cluster).users);
-    if (secret === null) return new Map();
-    if (!secret.isOwn) return null;
-    const { [UIDS_KEY]: text = '{}', [OBJECT_KEY]: uid = secret.ownerUid } = secret.texts;
-    // Restored objects have new UIDs, so a copy of this Secret would delete all their users.
-    if (uid !== cluster.metadata.uid) return new Map();
-    return new Map(Object.entries(JSON.parse(text) as Texts));
-  }
-
-  async manage(cluster: WalrusCluster, { before, after }: Change): Promise<void> {
-    if (isDeepStrictEqual(before, after)) return;
-    const texts = {
-      [UIDS_KEY]: JSON.stringify(Object.fromEntries(after)),
-      [OBJECT_KEY]: cluster.metadata.uid,
-    };
-    await this.#secrets.writeOwn(cluster, { name: namesOf(cluster).users }, texts);
   }
 }
 

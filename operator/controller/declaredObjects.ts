@@ -36,6 +36,10 @@ export interface DeclaredOptions extends Pick<
   readonly onFailure: (key: string, error: unknown) => void;
 }
 
+interface Finalizing<T> {
+  releaseTornDown(objects: readonly T[], place: Place): Promise<void>;
+}
+
 export function missingDefinition(plural: string, kind: string): string {
   return `The CustomResourceDefinition ${plural}.${GROUP} is missing, so there are no ${kind}s. Clusters are still managed. To use ${kind}s, install it (${INSTALL}): the operator notices within half a minute`;
 }
@@ -48,6 +52,8 @@ export abstract class DeclaredObjects<T extends Declared> {
   /** By cluster: the number of the last change of it, or of its objects. */
   readonly #revisions = new Map<string, number>();
   #changeCount = 0;
+  /** Of the present term, if these objects have finalizers. */
+  protected reconciler: Finalizing<T> | null = null;
 
   constructor(options: DeclaredOptions, kind: string, ifMissing: string) {
     this.options = options;
@@ -67,7 +73,7 @@ export abstract class DeclaredObjects<T extends Declared> {
     watched: Pick<ListWatchOptions, 'kind' | 'ifMissing'>,
   ): ListWatch {
     const { api, clock, random, logger } = this.options;
-    const watch: ListWatch = new ListWatch({
+    return new ListWatch({
       api,
       clock,
       random,
@@ -76,14 +82,11 @@ export abstract class DeclaredObjects<T extends Declared> {
       ...watched,
       isOptional: true,
       onChange: (object, before) => {
-        if (watch.objects.get(keyOf(object)) === object) this.found?.(object as unknown as T);
         if (before === undefined || !isOwnStatus(object, before)) {
           this.add(clusterKeyOf(object as unknown as T));
         }
       },
-      onDeleted: (object) => this.deleted?.(object as unknown as T),
     });
-    return watch;
   }
 
   /** Tells for each team's namespace whether its objects are known at this moment. */
@@ -95,16 +98,27 @@ export abstract class DeclaredObjects<T extends Declared> {
       this.options.namespace === null || seen.some(([each]) => each === namespace);
   }
 
-  /** Called when an object is there, new or changed. */
-  protected found?(object: T): void;
-
-  protected deleted?(object: T): void;
-
   /** Resolves when all running passes have ended. */
   async follow(): Promise<void> {
     const queue = this.#queue;
     this.#queue = null;
+    this.reconciler = null;
     await queue?.stop();
+  }
+
+  /**
+   * As `follow`, for an operator that stops. If that is because its namespace is being deleted,
+   * nobody would be left to remove the finalizers for the clusters in it.
+   */
+  async leave(ownNamespace: string): Promise<void> {
+    const { reconciler } = this;
+    await this.follow();
+    for (const [key, objects] of Map.groupBy(this.all(), clusterKeyOf)) {
+      if (!key.startsWith(`${ownNamespace}/`)) continue;
+      await reconciler
+        ?.releaseTornDown(objects, { ...this.placeOf(key), addresses: [] })
+        .catch((error: unknown) => this.options.onFailure(key, error));
+    }
   }
 
   /** Something has changed about a cluster (`namespace/name`) or its objects. */
@@ -171,16 +185,14 @@ export abstract class DeclaredObjects<T extends Declared> {
   }
 }
 
-function keyOf({ metadata: { namespace, name } }: Stored): string {
-  return `${namespace}/${name}`;
-}
-
 /** Only the status has changed, which the operator has written itself. */
 function isOwnStatus(object: Stored, before: Stored): boolean {
   const identify = ({ metadata }: Stored): unknown => [
     metadata.uid,
     metadata['generation'],
     metadata['annotations'],
+    metadata['deletionTimestamp'],
+    metadata['finalizers'],
   ];
   return isDeepStrictEqual(identify(object), identify(before));
 }

@@ -233,7 +233,9 @@ export class Operator {
   async stop(): Promise<void> {
     if (this.#isStopping) return;
     this.#isStopping = true;
-    await this.#follow();
+    const { leaseNamespace } = this.#options;
+    const left = [this.#topics, this.#users].map((each) => each.leave(leaseNamespace));
+    await Promise.all([...left, this.#follow()]);
     await this.#election.stop();
     for (const part of [this.#definition, ...this.#watches]) part.stop();
   }

@@ -9,6 +9,7 @@ import type { TopicJudgement } from '../api/topicReasons.ts';
 import type { WalrusCluster } from '../api/walrusCluster.ts';
 import { topicNameOf } from '../api/walrusTopic.ts';
 import type { WalrusTopic } from '../api/walrusTopic.ts';
+import { isRefusal } from '../kube/api.ts';
 import { assertHeld } from '../kube/lease.ts';
 import type { Term } from '../kube/lease.ts';
 import { isSilence } from '../observe/topicClient.ts';
@@ -27,21 +28,20 @@ import {
   wordsOf,
 } from '../plan/topics.ts';
 import type { FoundTopic, TopicChange } from '../plan/topics.ts';
-import type { DeletedTopics } from './deletedTopics.ts';
+import { type Finalizers, concernsOnly, saysDelete } from './finalizers.ts';
 import type { MirrorController } from './mirrorController.ts';
 import { MirrorWaits } from './mirrorWaits.ts';
 import { Reports } from './reports.ts';
 import type { ReportsOptions } from './reports.ts';
 import type { TopicClaims } from './topicClaims.ts';
 
-/** Soon after a topic is created, its id is in the status of its object. */
-const CREATED_MAX = 10_000;
+/** Creations and deletions are remembered only until their objects show them. */
+const REMEMBERED_MAX = 10_000;
 
 export interface TopicKeeperOptions extends ReportsOptions {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly term: Term;
-  readonly deleted: DeletedTopics;
   readonly mirrors: Pick<MirrorController, 'selecting'>;
 }
 
@@ -85,27 +85,42 @@ export class TopicKeeper {
   readonly #options: TopicKeeperOptions;
   /** Ids of topics that this operator has created, by the UID of their objects. */
   readonly #created = new Map<string, number>();
-  /** Deleted objects whose topic the cluster was asked to delete. The answer may be lost. */
-  readonly #asked = new WeakSet<WalrusTopic>();
+  /** The UIDs of objects whose topics the cluster was asked to delete. The answer may be lost. */
+  readonly #asked = new Set<string>();
+  readonly #finalizers: Finalizers;
   readonly #reports: Reports;
   readonly #waits = new MirrorWaits();
 
-  constructor(options: TopicKeeperOptions) {
+  constructor(options: TopicKeeperOptions, finalizers: Finalizers) {
+    this.#finalizers = finalizers;
     this.#options = options;
     this.#reports = new Reports(options);
   }
 
   /** @throws {WalrusError} if the cluster does not answer; {KubeError}, {Deposed} */
   async keep(pass: TopicPass, visit: TopicVisit): Promise<Outcome> {
-    const { topic, info, denial, storageQuota } = visit;
+    const { info, denial, storageQuota } = visit;
     if (denial !== null) {
-      await this.writeStatus(topic, denial);
+      await this.writeStatus(visit.topic, denial);
       return { isSettled: true, found: null };
     }
+    const topic = await this.#keepFinalizer(visit.topic);
+    if (topic === null) return { isSettled: false, found: null };
     const before = info === null ? null : await look(pass.admin, info);
     const { judgement, ...outcome } = await this.#reconcile(pass, visit, before);
     if (judgement !== null) await this.writeStatus(topic, judgement, outcome.found, storageQuota);
     return outcome;
+  }
+
+  /** @returns null if that has failed for this object alone. */
+  async #keepFinalizer(topic: WalrusTopic): Promise<WalrusTopic | null> {
+    try {
+      return await this.#finalizers.set(topic, saysDelete(topic));
+    } catch (error) {
+      if (!concernsOnly(topic, error)) throw error;
+      if (isRefusal(error)) await this.writeStatus(topic, ['False', 'Refused', error.message]);
+      return null;
+    }
   }
 
   async #reconcile(
@@ -155,7 +170,7 @@ export class TopicKeeper {
     assertHeld(term);
     const { topicId, isNew } = await admin.createTopic({ ...wanted, ifNotExists: true });
     ownClaims?.noteCreated(topic, topicId);
-    if (this.#created.size >= CREATED_MAX) this.#created.clear();
+    if (this.#created.size >= REMEMBERED_MAX) this.#created.clear();
     this.#created.set(topic.metadata.uid, topicId);
     if (!isNew) return;
     this.#log(topic, 'created a topic', { partitions: wanted.partitions });
@@ -189,22 +204,22 @@ export class TopicKeeper {
     infos: Map<string, TopicInfo>,
     isAllowed: boolean,
   ): Promise<void> {
-    const { term, deleted, events } = this.#options;
+    const { term, events } = this.#options;
+    const { uid } = topic.metadata;
     const name = topicNameOf(topic);
-    const topicId = topic.status?.topicId ?? this.#created.get(topic.metadata.uid);
+    const topicId = topic.status?.topicId ?? this.#created.get(uid);
     const exists = (): boolean => topicId !== undefined && infos.get(name)?.topicId === topicId;
-    // It may have been declared again since the pass began.
-    if (isAllowed && deleted.has(topic) && exists()) {
+    if (isAllowed && exists()) {
       assertHeld(term);
-      this.#asked.add(topic);
+      if (this.#asked.size >= REMEMBERED_MAX) this.#asked.clear();
+      this.#asked.add(uid);
       await admin.deleteTopic(name);
       infos.delete(name);
     }
-    if (this.#asked.has(topic) && !exists()) {
+    if (this.#asked.delete(uid) && !exists()) {
       const message = `Deleted the topic ${name} (id ${topicId}) with its WalrusTopic in ${topic.metadata.namespace}`;
       await events.record(cluster, { type: 'Normal', reason: 'TopicDeleted', message });
     }
-    deleted.forget(topic);
   }
 
   async writeStatus(

@@ -8,22 +8,20 @@ import { isWalrusError } from '../../base/errors.ts';
 import type { TopicInfo } from '../../protocol/client/metadata.ts';
 import { isOfTeam, clusterKeyOf } from '../api/declared.ts';
 import type { TopicJudgement } from '../api/topicReasons.ts';
-import { operatorOf } from '../api/walrusCluster.ts';
 import type { WalrusCluster } from '../api/walrusCluster.ts';
 import { topicNameOf } from '../api/walrusTopic.ts';
 import type { WalrusTopic } from '../api/walrusTopic.ts';
 import type { Ledger } from '../apply/ledger.ts';
 import { namesOf } from '../desired/names.ts';
-import type { KubeApi } from '../kube/api.ts';
 import { isSilence } from '../observe/topicClient.ts';
 import type { ConnectTopics } from '../observe/topicClient.ts';
 import { findTopicQuota } from '../plan/grants/storageQuotas.ts';
 import { type TopicOwner, admitTopics, mayDelete } from '../plan/grants/teamTopics.ts';
 import { declaredTwice, holdersOf } from '../plan/topics.ts';
 import type { FoundTopic } from '../plan/topics.ts';
+import { Finalizers } from './finalizers.ts';
+import type { FinalizersOptions } from './finalizers.ts';
 import { Ledgers } from './ledgers.ts';
-import { MissedDeletions } from './missedDeletions.ts';
-import type { Deletable, FindDenial } from './missedDeletions.ts';
 import { RETRY_MS, reach } from './place.ts';
 import type { Place } from './place.ts';
 import { keepQuotas, managesQuotas } from './quotaKeeper.ts';
@@ -40,10 +38,13 @@ const WORK_MS_MAX = 5000;
 /** Checks that are due within this share of the resync interval share a pass. */
 const EARLY_SHARE = 0.2;
 
-export interface TopicReconcilerOptions extends TopicKeeperOptions {
-  readonly api: Pick<KubeApi, 'request'>;
-  /** `namespace/name` of this installation. */
-  readonly lease: string;
+const DELETION_PAUSED: TopicJudgement = [
+  'False',
+  'ClusterPaused',
+  'The topic is deleted once you unset spec.paused on the WalrusCluster. To keep it, set spec.deletionPolicy to Retain',
+];
+
+export interface TopicReconcilerOptions extends TopicKeeperOptions, FinalizersOptions {
   readonly connect: ConnectTopics;
   /** How soon to look for changes that no watch reports, such as by `walrus topic alter`. */
   readonly resyncMs: number;
@@ -53,43 +54,44 @@ export interface TopicReconcilerOptions extends TopicKeeperOptions {
 export interface ClusterTopics extends Place {
   readonly key: string;
   readonly topics: readonly WalrusTopic[];
-  /** Those whose objects were deleted, to be deleted as well. */
-  readonly leaving: readonly WalrusTopic[];
   readonly revision: number;
   /** Whether the cluster or an object has changed since the pass began. */
   readonly isOutdated: () => boolean;
-  /** Whether `topics` has all objects of a namespace. */
-  readonly isSeen: (namespace: string) => boolean;
 }
 
-interface Reached extends ClusterTopics {
+interface Sorted extends ClusterTopics {
+  /** Deleted objects, whose topics are to be deleted as well. They are not in `topics`. */
+  readonly leaving: readonly WalrusTopic[];
+}
+
+interface Reached extends Sorted {
   readonly cluster: WalrusCluster;
   readonly admin: TopicPass['admin'];
   readonly quotaLedger: Ledger<true>;
-  readonly deletables: Ledger<Deletable>;
-  readonly findUnsaved: FindDenial;
   readonly schedule: TopicSchedule;
 }
 
 interface Admission {
   /** null unless a team has objects. */
   readonly owners: Ledger<TopicOwner> | null;
-  readonly findDenial: FindDenial;
+  readonly findDenial: (topic: WalrusTopic) => TopicJudgement | null;
+  /** How soon to continue with the deleted objects; Infinity if none is left. */
+  readonly deletionDueMs: number;
 }
 
 export class TopicReconciler {
   readonly #options: TopicReconcilerOptions;
   readonly #keeper: TopicKeeper;
   readonly #ledgers: Ledgers;
-  readonly #missed: MissedDeletions;
+  readonly #finalizers: Finalizers;
   /** By the cluster's key. */
   readonly #schedules = new Map<string, TopicSchedule>();
 
   constructor(options: TopicReconcilerOptions) {
     this.#options = options;
-    this.#keeper = new TopicKeeper(options);
+    this.#finalizers = new Finalizers(options);
+    this.#keeper = new TopicKeeper(options, this.#finalizers);
     this.#ledgers = new Ledgers(options);
-    this.#missed = new MissedDeletions(options);
   }
 
   /**
@@ -97,45 +99,44 @@ export class TopicReconciler {
    * @throws {KubeError}, {Deposed}
    */
   async reconcile(given: ClusterTopics): Promise<number | null> {
+    const { staying, leaving, released } = await this.#finalizers.sort(given.topics, given);
+    if (released.length > 0 && (await this.#finalizers.release(released))) return 0;
+    const delayMs = await this.#reconcile({ ...given, topics: staying, leaving });
+    return leaving.length + released.length > 0 ? Math.min(delayMs ?? RETRY_MS, RETRY_MS) : delayMs;
+  }
+
+  /** Only lets the objects go that are torn down with their cluster. */
+  async releaseTornDown(topics: readonly WalrusTopic[], place: Place): Promise<void> {
+    await this.#finalizers.release((await this.#finalizers.sort(topics, place)).released);
+  }
+
+  async #reconcile(given: Sorted): Promise<number | null> {
     const { key, topics, leaving, revision } = given;
-    const { lease, deleted, connect } = this.#options;
-    const findUnsaved = await this.#withdraw(given);
+    const { lease, connect } = this.#options;
     const place = reach(given, lease, topics[0]);
     if (topics.length === 0 || 'retryMs' in place) this.#schedules.delete(key);
     if ('retryMs' in place) {
-      const { why, retryMs } = place;
-      if (why?.[1] === 'ClusterNotFound') for (const topic of leaving) deleted.forget(topic);
-      if (why !== null) await this.#reportAll(topics, why);
-      return retryMs;
+      if (place.why !== null) await this.#reportAll([...topics, ...leaving], place.why);
+      return place.retryMs;
     }
     const { cluster, addresses, access } = place;
-    const names = namesOf(cluster);
     const revised = { cluster, revision };
-    const quotaLedger = await this.#ledgers.read<true>(revised, names.storageQuotas);
-    const deletables = await this.#ledgers.read<Deletable>(revised, names.deletableTopics);
-    const count = topics.length + leaving.length + deletables.entries.size;
-    if (count === 0 && !managesQuotas(cluster, quotaLedger)) return null;
+    const quotaLedger = await this.#ledgers.read<true>(revised, namesOf(cluster).storageQuotas);
+    if (topics.length + leaving.length === 0 && !managesQuotas(cluster, quotaLedger)) return null;
     const schedule = this.#schedules.get(key) ?? new TopicSchedule();
     this.#schedules.set(key, schedule);
     const client = await connect(addresses, access);
     try {
-      const kept = { quotaLedger, deletables, findUnsaved, schedule };
+      const kept = { quotaLedger, schedule };
       return await this.#keepAll({ ...given, ...kept, cluster, admin: client.admin });
     } finally {
       client.abort();
     }
   }
 
-  async #withdraw({ cluster, revision, topics }: ClusterTopics): Promise<FindDenial> {
-    if (cluster === null || operatorOf(cluster) !== this.#options.lease) return () => null;
-    const name = namesOf(cluster).deletableTopics;
-    const ledger = await this.#ledgers.read<Deletable>({ cluster, revision }, name);
-    return await this.#missed.withdraw({ cluster, ledger, topics });
-  }
-
   async #keepAll(given: Reached): Promise<number> {
     const { admin, cluster, schedule } = given;
-    const { clock, resyncMs, deleted } = this.#options;
+    const { clock, resyncMs } = this.#options;
     let unreported = new Set(given.topics);
     try {
       // First, so that no topic of a team is ever without its quota.
@@ -146,7 +147,7 @@ export class TopicReconciler {
       const mirrored = new Set(
         listed.topics.filter(({ mirror }) => belongsToSource(mirror)).map(({ topic }) => topic),
       );
-      const { owners, findDenial } = await this.#admit(given, infos);
+      const { owners, findDenial, deletionDueMs } = await this.#admit(given, infos);
       const visits = given.topics.map((topic) => {
         const visit = {
           topic,
@@ -160,14 +161,12 @@ export class TopicReconciler {
       const due = schedule.selectDue(visits, clock.monotonicMs() + EARLY_SHARE * resyncMs);
       unreported = new Set(due.map(({ topic }) => topic));
       const claims = owners && new TopicClaims(owners, this.#listCreations(cluster, due));
-      const hasNewDeletable = await this.#visit(
-        { ...given, listed, claims },
-        due,
-        unreported,
-      ).finally(() => claims?.settle());
-      const isDeleting = !cluster.spec.paused && given.leaving.some((each) => deleted.has(each));
-      if (unreported.size > 0 || isDeleting || hasNewDeletable) return 0;
-      return Math.max(0, Math.min(resyncMs, schedule.nextDueMs - clock.monotonicMs()));
+      await this.#visit({ ...given, listed, claims }, due, unreported).finally(() =>
+        claims?.settle(),
+      );
+      if (unreported.size > 0) return 0;
+      const nextDueMs = schedule.nextDueMs - clock.monotonicMs();
+      return Math.max(0, Math.min(resyncMs, deletionDueMs, nextDueMs));
     } catch (error) {
       if (!isWalrusError(error) || !isSilence(error)) throw error;
       schedule.forget(unreported);
@@ -176,17 +175,13 @@ export class TopicReconciler {
     }
   }
 
-  /**
-   * Removes from `unreported` the objects that it has had time for.
-   * @returns whether it has created a topic that the next pass must add to the deletions' ledger.
-   */
+  /** Removes from `unreported` the objects that it has had time for. */
   async #visit(
     pass: Reached & TopicPass,
     due: readonly (TopicVisit & Scheduled)[],
     unreported: Set<WalrusTopic>,
-  ): Promise<boolean> {
+  ): Promise<void> {
     const { clock, resyncMs } = this.#options;
-    let hasNewDeletable = false;
     const startMs = clock.monotonicMs();
     for (const visit of due) {
       const workedMs = clock.monotonicMs() - startMs;
@@ -195,10 +190,7 @@ export class TopicReconciler {
       const checked = { ...visit, fingerprint: takeFingerprint(pass.cluster, visit, found) };
       pass.schedule.note(checked, clock.monotonicMs() + (isSettled ? resyncMs : RETRY_MS));
       unreported.delete(visit.topic);
-      const isCreated = visit.info === null && found !== null;
-      hasNewDeletable ||= isCreated && visit.topic.spec.deletionPolicy === 'Delete';
     }
-    return hasNewDeletable;
   }
 
   /** A name that a mirror may take is not claimed ahead: the team would own the mirror's topic. */
@@ -214,7 +206,6 @@ export class TopicReconciler {
   /** Decides which objects are followed, and deletes the topics that go with theirs. */
   async #admit(given: Reached, existing: Map<string, TopicInfo>): Promise<Admission> {
     const { cluster, topics, leaving } = given;
-    const { clock } = this.#options;
     const hasTeams = [...topics, ...leaving].some(isOfTeam);
     const name = namesOf(cluster).teamTopics;
     const owners = hasTeams ? await this.#ledgers.read<TopicOwner>(given, name) : null;
@@ -226,18 +217,37 @@ export class TopicReconciler {
       const denial = denials.get(topic.metadata.uid);
       if (denial !== undefined) return ['False', 'NotGranted', denial];
       const holder = holders.get(topicNameOf(topic)) ?? topic;
-      return holder === topic ? given.findUnsaved(topic) : declaredTwice(holder);
+      return holder === topic ? null : declaredTwice(holder);
     };
-    if (cluster.spec.paused) return { owners, findDenial };
-    await owners?.save(admission.owners); // if not, the next pass decides the same
-    const startMs = clock.monotonicMs();
-    for (const topic of leaving) {
-      if (clock.monotonicMs() - startMs >= YIELD_MS) break;
-      const isKept = holders.has(topicNameOf(topic)) || isTopicPaused(cluster, topic);
-      await this.#keeper.delete(given, topic, existing, mayDelete(facts, topic) && !isKept);
+    if (cluster.spec.paused) {
+      await this.#reportAll(leaving, DELETION_PAUSED);
+      return { owners, findDenial, deletionDueMs: Infinity };
     }
-    await this.#missed.review({ ...given, ledger: given.deletables, holders, existing });
-    return { owners, findDenial };
+    await owners?.save(admission.owners); // if not, the next pass decides the same
+    const isDeleted = (topic: WalrusTopic): boolean => {
+      const isSame = (other: WalrusTopic): boolean =>
+        other.metadata.namespace === topic.metadata.namespace &&
+        topicNameOf(other) === topicNameOf(topic);
+      const isDeclared = holders.has(topicNameOf(topic)) || topics.some(isSame);
+      return mayDelete(facts, topic) && !isDeclared && !isTopicPaused(cluster, topic);
+    };
+    return { owners, findDenial, deletionDueMs: await this.#delete(given, existing, isDeleted) };
+  }
+
+  /** @returns how soon to continue. */
+  async #delete(
+    given: Reached,
+    existing: Map<string, TopicInfo>,
+    isDeleted: (topic: WalrusTopic) => boolean,
+  ): Promise<number> {
+    const { clock } = this.#options;
+    const startMs = clock.monotonicMs();
+    for (const topic of given.leaving) {
+      if (clock.monotonicMs() - startMs >= YIELD_MS) return 0;
+      await this.#keeper.delete(given, topic, existing, isDeleted(topic));
+      await this.#finalizers.release([topic]);
+    }
+    return Infinity;
   }
 
   async #reportAll(topics: readonly WalrusTopic[], judgement: TopicJudgement): Promise<void> {

@@ -16,11 +16,12 @@ export class UserController extends DeclaredObjects<WalrusUser> {
 
   /**
    * Everything that writes belongs to this term.
-   * @param clusterKeys - Of all clusters: a WalrusUser may have been deleted while no operator ran.
+   * @param clusterKeys - Of all clusters: a team's grant or object may have gone while no operator ran.
    */
   lead(term: UserTerm, clusterKeys: Iterable<string>): void {
     const { api, clock, logger } = this.options;
     const reconciler = new UserReconciler({ ...term, api, clock, logger });
+    this.reconciler = reconciler;
     this.begin((key) => this.#work(reconciler, key));
     for (const key of clusterKeys) this.add(key);
   }

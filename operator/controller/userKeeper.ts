@@ -127,11 +127,6 @@ export class UserKeeper {
     }
   }
 
-  /** Applies only what takes rights away. */
-  async restrict(visit: Visit, declared: WalrusUser): Promise<void> {
-    await this.#change(visit, withinGrant(visit.cluster, declared).user, 'restrict');
-  }
-
   /** Only removes the allow ACLs that the spec no longer has. That needs no status. */
   async revoke({ admin, known }: Visit, user: WalrusUser): Promise<void> {
     const change = restrictionOf(userChange(user, foundOf(known, userNameOf(user))));

@@ -1,24 +1,26 @@
 /**
  * One pass over the WalrusUsers of one cluster: it asks the cluster what it has, changes what the
- * objects say, deletes users whose objects are gone, and writes down how each user is.
+ * objects say, deletes users whose objects are deleted, and writes down how each user is.
  */
 import { isWalrusError } from '../../base/errors.ts';
 import type { Logger } from '../../base/system/log.ts';
 import { isOfTeam } from '../api/declared.ts';
 import { OPERATOR_USER } from '../api/security.ts';
 import type { UserJudgement } from '../api/userReasons.ts';
+import type { WalrusCluster } from '../api/walrusCluster.ts';
 import { authenticationOf, userNameOf } from '../api/walrusUser.ts';
 import type { WalrusUser } from '../api/walrusUser.ts';
 import { ClusterSecrets } from '../apply/clusterSecrets.ts';
 import { Ledger } from '../apply/ledger.ts';
-import { UserSecrets } from '../apply/userSecrets.ts';
 import { namesOf } from '../desired/names.ts';
-import { type KubeError, isKubeError } from '../kube/api.ts';
+import { type KubeError, isKubeError, isRefusal } from '../kube/api.ts';
 import { isSilence } from '../observe/topicClient.ts';
 import { type ConnectUsers, type UserClient, canAuthenticate } from '../observe/userClient.ts';
-import { type UserOwner, admitUsers } from '../plan/grants/teamUsers.ts';
+import { type UserOwner, admitUsers, withRetained } from '../plan/grants/teamUsers.ts';
 import { nameConflict } from '../plan/security/identities.ts';
 import { type KnownUsers, userHolders } from '../plan/security/users.ts';
+import { Finalizers, concernsOnly, saysDelete } from './finalizers.ts';
+import type { FinalizersOptions, SortedObjects } from './finalizers.ts';
 import { Ledgers } from './ledgers.ts';
 import { RETRY_MS, reach } from './place.ts';
 import type { Place, Reachable } from './place.ts';
@@ -27,10 +29,8 @@ import type { UserKeeperOptions, Visit } from './userKeeper.ts';
 import { deleteUser, revoke } from './userRemoval.ts';
 import { UserSchedule } from './userSchedule.ts';
 
-export interface UserReconcilerOptions extends UserKeeperOptions {
+export interface UserReconcilerOptions extends UserKeeperOptions, FinalizersOptions {
   readonly logger: Logger;
-  /** `namespace/name` of this installation. */
-  readonly lease: string;
   readonly connect: ConnectUsers;
   /** How soon to look for changes that no watch reports: of Secrets, and by `walrus acl`. */
   readonly resyncMs: number;
@@ -45,16 +45,19 @@ export interface ClusterUsers extends Place {
   readonly isSeen: (namespace: string) => boolean;
 }
 
-interface Declarations extends Pick<ClusterUsers, 'users' | 'isSeen' | 'revision'> {
+interface Sorted extends ClusterUsers {
+  /** Deleted objects, whose users are to be deleted as well. They are not in `users`. */
+  readonly leaving: readonly WalrusUser[];
+}
+
+interface Declarations extends Sorted {
   readonly schedule: UserSchedule;
-  /** null if their Secret is not the operator's. */
-  readonly managed: ReadonlyMap<string, string> | null;
   readonly owners: Ledger<UserOwner>;
 }
 
 export class UserReconciler {
   readonly #options: UserReconcilerOptions;
-  readonly #secrets: UserSecrets;
+  readonly #finalizers: Finalizers;
   readonly #keeper: UserKeeper;
   readonly #ledgers: Ledgers;
   /** By the cluster's key. */
@@ -62,7 +65,7 @@ export class UserReconciler {
 
   constructor(options: UserReconcilerOptions) {
     this.#options = options;
-    this.#secrets = new UserSecrets(options);
+    this.#finalizers = new Finalizers(options);
     this.#keeper = new UserKeeper(options);
     this.#ledgers = new Ledgers(options);
   }
@@ -72,30 +75,52 @@ export class UserReconciler {
    * @throws {KubeError}, {Deposed}
    */
   async reconcile(given: ClusterUsers): Promise<number | null> {
+    const { staying, leaving, released } = await this.#sort(given.users, given);
+    if (released.length > 0 && (await this.#finalizers.release(released))) return 0;
+    const delayMs = await this.#reconcile({ ...given, users: staying, leaving });
+    return leaving.length + released.length > 0 ? Math.min(delayMs ?? RETRY_MS, RETRY_MS) : delayMs;
+  }
+
+  /** Only lets the objects go that are torn down with their cluster. */
+  async releaseTornDown(users: readonly WalrusUser[], place: Place): Promise<void> {
+    await this.#finalizers.release((await this.#sort(users, place)).released);
+  }
+
+  /** Notes the retained users of teams, who would otherwise lose their access with their objects. */
+  async #sort(users: readonly WalrusUser[], place: Place): Promise<SortedObjects<WalrusUser>> {
+    const sorted = await this.#finalizers.sort(users, place);
+    if (sorted.isTornDown && place.cluster !== null && sorted.released.some(isOfTeam)) {
+      const owners = await this.#readOwners(place.cluster);
+      await owners.save(withRetained(owners.entries, sorted.released));
+    }
+    return sorted;
+  }
+
+  #readOwners(cluster: WalrusCluster): Promise<Ledger<UserOwner>> {
+    const secrets = new ClusterSecrets(this.#options);
+    return Ledger.read({ secrets, cluster, name: namesOf(cluster).teamUsers });
+  }
+
+  async #reconcile(given: Sorted): Promise<number | null> {
     const { lease } = this.#options;
-    const { key } = given;
+    const { key, leaving } = given;
     const schedule = this.#schedules.get(key) ?? new UserSchedule();
     const place = reach(given, lease, given.users[0]);
     if (given.users.length === 0 || 'retryMs' in place) this.#schedules.delete(key);
     else this.#schedules.set(key, schedule);
     if ('retryMs' in place) {
-      if (place.why !== null) await this.#reportAll(given.users, place.why);
+      if (place.why !== null) await this.#reportAll([...given.users, ...leaving], place.why);
       return place.retryMs;
     }
     await this.#reportAll(given.users.filter(isOperator), ['False', 'Reserved', RESERVED]);
     const users = given.users.filter((user) => !isOperator(user));
     const { cluster } = place;
-    const managed = await this.#secrets.managed(cluster);
     // In every pass: while this ledger is lost, the users of a withdrawn grant cannot be found.
-    const owners = await Ledger.read<UserOwner>({
-      secrets: new ClusterSecrets(this.#options),
-      cluster,
-      name: namesOf(cluster).teamUsers,
-    });
-    if ((managed?.size ?? 0) + owners.entries.size + users.length === 0) return null;
+    const owners = await this.#readOwners(cluster);
+    if (owners.entries.size + users.length + leaving.length === 0) return null;
     if (!cluster.spec.paused)
-      return await this.#visit(place, { ...given, users, managed, owners, schedule });
-    await this.#reportAll(users, ['Unknown', 'ClusterPaused', PAUSED]);
+      return await this.#visit(place, { ...given, users, owners, schedule });
+    await this.#reportAll([...users, ...leaving], ['Unknown', 'ClusterPaused', PAUSED]);
     const certified = users.filter((user) => authenticationOf(user) === 'Certificate');
     for (const user of certified) await this.#keeper.renewCertificate(cluster, user);
     return certified.length === 0 ? null : PAUSED_RENEWAL_MS;
@@ -122,13 +147,7 @@ export class UserReconciler {
           canAuthenticate(connect, addresses, { ...access, credentials: { user, password } }),
       };
       visit = { ...visit, known: await this.#enforceGrants(visit, declared) };
-      if (declared.managed === null) {
-        await this.#restrictAll(visit);
-        const message = `The Secret ${namesOf(cluster).users} belongs to something else. Delete it, or give the WalrusCluster another name`;
-        await this.#reportAll([...unreported.values()], ['False', 'SecretUnusable', message]);
-        return this.#options.resyncMs;
-      }
-      visit = { ...visit, known: await this.#deleteGone(visit, declared.managed) };
+      visit = { ...visit, known: await this.#deleteLeaving(visit, declared.leaving) };
       const areSettled = await this.#keepAll(visit, declared.schedule);
       await passwords.save(visit.generated); // users work without it
       return areSettled ? this.#options.resyncMs : RETRY_MS;
@@ -166,37 +185,19 @@ export class UserReconciler {
   }
 
   /**
-   * Deletes the users whose objects are gone. A new object of the same name is about a new user.
+   * A team's user has lost its access already. A new object of the same name is about a new user.
    * @returns what the cluster still has.
    */
-  async #deleteGone(visit: Visit, managed: ReadonlyMap<string, string>): Promise<KnownUsers> {
-    const { cluster, unreported } = visit;
-    const holders = holdersOf(visit);
-    const leaving = [...holders].filter(
-      ([, user]) => user.spec.deletionPolicy === 'Delete' && !isOfTeam(user),
-    );
-    const wanted = new Map(leaving.map(([name, { metadata }]) => [name, metadata.uid]));
-    const gone = new Map([...managed].filter(([, uid]) => !unreported.has(uid)));
-    const noted = new Map([...wanted, ...gone]);
-    const failure = await failureOf(
-      this.#secrets.manage(cluster, { before: managed, after: noted }),
-    );
+  async #deleteLeaving(visit: Visit, leaving: readonly WalrusUser[]): Promise<KnownUsers> {
     let { known } = visit;
-    for (const [name, uid] of gone) {
-      known = await deleteUser({ ...this.#options, ...visit, known }, name, { uid });
+    for (const user of leaving.filter((each) => !isOfTeam(each) && !isOperator(each))) {
+      if (nameConflict(visit.cluster, user, known.names) !== null) continue;
+      const name = userNameOf(user);
+      known = await deleteUser({ ...this.#options, ...visit, known }, name, user.metadata);
       visit.generated.delete(name);
     }
-    const problem =
-      failure ?? (await failureOf(this.#secrets.manage(cluster, { before: noted, after: wanted })));
-    if (problem === null) return known;
-    await this.#restrictAll({ ...visit, known });
-    throw problem;
-  }
-
-  /** While new users cannot be written down, nobody gains a right, but removals take effect. */
-  async #restrictAll(visit: Visit): Promise<void> {
-    for (const user of holdersOf(visit).values())
-      await failureOf(this.#keeper.restrict(visit, user));
+    await this.#finalizers.release(leaving);
+    return known;
   }
 
   /** One user's failure does not hold up the others. @returns whether all are settled. */
@@ -218,19 +219,45 @@ export class UserReconciler {
 
   async #keep(
     visit: Visit,
-    user: WalrusUser,
+    declared: WalrusUser,
     holders: ReadonlyMap<string, WalrusUser>,
   ): Promise<boolean> {
-    const holder = holders.get(userNameOf(user)) ?? user;
-    const conflict = nameConflict(visit.cluster, user, visit.known.names);
+    const holder = holders.get(userNameOf(declared)) ?? declared;
+    const isHolder = holder.metadata.uid === declared.metadata.uid;
+    const conflict = nameConflict(visit.cluster, declared, visit.known.names);
+    const isHeld = isHolder && conflict === null && saysDelete(declared);
+    const user = await this.#keepFinalizer(visit, declared, isHeld);
+    if (user === null) return false;
     if (conflict !== null) {
       // The ACLs that it made before the name was taken. A team can forge that list.
-      if (!isOfTeam(user) && holder === user) await this.#keeper.revoke(visit, user);
+      if (!isOfTeam(user) && isHolder) await this.#keeper.revoke(visit, user);
       await this.#keeper.writeStatus(user, ['False', 'Reserved', conflict]);
-    } else if (holder !== user)
+    } else if (!isHolder)
       await this.#keeper.writeStatus(user, ['False', 'DeclaredTwice', twice(holder)]);
     else return await this.#keeper.keep(visit, user);
     return true;
+  }
+
+  /**
+   * Without its finalizer, a user gains no rights, because they might outlast its object.
+   * @returns null if that has failed for this object alone.
+   */
+  async #keepFinalizer(
+    visit: Visit,
+    user: WalrusUser,
+    isWanted: boolean,
+  ): Promise<WalrusUser | null> {
+    try {
+      const written = await this.#finalizers.set(user, isWanted);
+      visit.unreported.set(user.metadata.uid, written);
+      return written;
+    } catch (error) {
+      if (isWanted && isKubeError(error)) await this.#keeper.revoke(visit, user);
+      if (!concernsOnly(user, error)) throw error;
+      if (isRefusal(error))
+        await this.#keeper.writeStatus(user, ['False', 'Refused', error.message]);
+      return null;
+    }
   }
 
   async #reportAll(users: readonly WalrusUser[], judgement: UserJudgement): Promise<void> {
@@ -246,10 +273,6 @@ const PAUSED = 'Unset spec.paused on the WalrusCluster to reconcile this user';
 function asKubeError(error: unknown): KubeError {
   if (isKubeError(error)) return error;
   throw error;
-}
-
-function failureOf(work: Promise<void>): Promise<KubeError | null> {
-  return work.then(() => null, asKubeError);
 }
 
 function isOperator(user: WalrusUser): boolean {

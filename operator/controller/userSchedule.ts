@@ -48,7 +48,14 @@ function isIdle({ cluster, known }: Visit, user: WalrusUser): boolean {
 }
 
 function takeFingerprint({ cluster, ca, known }: Visit, user: WalrusUser): string {
-  const { generation, annotations } = user.metadata;
+  const { generation, annotations, finalizers } = user.metadata;
   const exists = known.names.has(userNameOf(user));
-  return JSON.stringify([cluster.metadata.generation, ca, generation, annotations, exists]);
+  return JSON.stringify([
+    cluster.metadata.generation,
+    ca,
+    generation,
+    annotations,
+    finalizers,
+    exists,
+  ]);
 }

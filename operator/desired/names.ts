@@ -34,16 +34,12 @@ export interface Names {
   readonly access: string;
   /** The Secret with which Prometheus sees the names in the metrics. */
   readonly metricsToken: string;
-  /** The Secret with the names of the users that are deleted with their WalrusUsers. */
-  readonly users: string;
   /** Ledgers: generated passwords, and which namespace has made which user and topic. */
   readonly passwords: string;
   readonly teamUsers: string;
   readonly teamTopics: string;
   /** The prefixes whose storage quotas come from grants. */
   readonly storageQuotas: string;
-  /** The Secret with the topics that are deleted with their WalrusTopics. */
-  readonly deletableTopics: string;
 }
 
 export function namesOf({ metadata: { name } }: WalrusCluster): Names {
@@ -61,12 +57,10 @@ export function namesOf({ metadata: { name } }: WalrusCluster): Names {
     bundle: `${name}-ca-bundle`,
     access: `${name}-access`,
     metricsToken: `${name}-metrics-token`,
-    users: `${name}-users`,
     passwords: `${name}-passwords-ledger`,
     teamUsers: `${name}-users-ledger`,
     teamTopics: `${name}-topics-ledger`,
     storageQuotas: `${name}-quotas-ledger`,
-    deletableTopics: `${name}-deletions-ledger`,
   };
 }
 

@@ -45,11 +45,6 @@ export interface ListWatchOptions {
   readonly onServedChange?: () => void;
   /** An object was added, changed or deleted. `before` is its former state if it was changed. */
   readonly onChange: (object: Stored, before?: Stored) => void;
-  /**
-   * The API server has reported that an object was deleted. Not called for objects that are only
-   * missing from a list, as after a restored backup, or whose API has disappeared.
-   */
-  readonly onDeleted?: (object: Stored) => void;
 }
 
 const PAGE_SIZE = 500;
@@ -331,7 +326,6 @@ export class ListWatch {
     if (type === 'ADDED' || type === 'MODIFIED') this.#put(object);
     if (type !== 'DELETED') return;
     this.#objects.delete(keyOf(object));
-    this.#options.onDeleted?.(object);
     this.#options.onChange(object);
   }
 

@@ -55,12 +55,12 @@ async function teamOverreaches(): Promise<void> {
   const serviceAccount = { name: 'api', namespace: 'billing' };
   await world.declare(USER_KIND, 'shop/pod', { serviceAccount, ...allow('Read Topic news') });
   check(world.rules, 'shop-api Read news');
-  world.server.remove(TOPIC_KIND, 'shop', 'shop-old');
+  world.server.delete(TOPIC_KIND, 'shop', 'shop-old');
   await world.run(PASS_MS);
   world.grant({});
   await world.run(PASS_MS);
   check([...world.userNames, ...world.rules], '');
-  world.server.remove(TOPIC_KIND, 'shop', 'shop-new');
+  world.server.delete(TOPIC_KIND, 'shop', 'shop-new');
   await world.run(PASS_MS);
   check(world.topicNames, 'shop-new,shop-old');
 }

@@ -8,7 +8,7 @@ const SETTLE_MS = 300_000;
 const IDLE_MS = 120_000;
 /** As long as people wait before they ask why the status does not say what they see. */
 const AGE_MS_MAX = 16_000;
-const SECRETS = ['tls', 'ca', 'access', 'app', 'users', 'users-ledger', 'passwords-ledger'];
+const SECRETS = ['tls', 'ca', 'access', 'app', 'users-ledger', 'passwords-ledger'];
 const NONE_SERVES = { status: 'False', reason: 'SegmentsUnavailable' };
 
 function available(world: World): object | undefined {

@@ -32,7 +32,7 @@ test("a team's thousand topics come and go without keeping another's waiting", a
   expect(world.topicNames).toHaveLength(1001);
   expect(countRequests(world, from, 'secrets')).toBeLessThan(40);
 
-  for (const name of names) world.server.remove(TOPIC_KIND, 'shop', name);
+  for (const name of names) world.server.delete(TOPIC_KIND, 'shop', name);
   await world.run(100);
   world.server.put({
     kind: TOPIC_KIND,

@@ -121,6 +121,7 @@ test('a restored WalrusMirror adopts its restored children', async () => {
   await world.pass();
   expect(world.reason()).toBe('NoTopics');
   world.server.remove(MIRROR_KIND, NAMESPACE, 'east');
+  await world.run(1000);
   expect(world.server.all('WalrusUser')).toEqual([]);
 });
 

@@ -67,7 +67,7 @@ async function asked(): Promise<ReadonlySet<string>> {
     world.apply(NAME, { security: { ...security, tls: asked } });
     await world.run(2000);
   }
-  const spec = { cluster: NAME, deletionPolicy: 'Retain' };
+  const spec = { cluster: NAME, deletionPolicy: 'Delete' };
   for (const kind of [TOPIC_KIND, USER_KIND])
     world.server.put({ kind, metadata: { namespace: NAMESPACE, name: 'orders' }, spec });
   world.server.put({
@@ -84,6 +84,7 @@ async function asked(): Promise<ReadonlySet<string>> {
   world.kubernetes.badImages.add('bad');
   world.apply(NAME, { image: 'bad' });
   await world.run(SETTLE_MS);
+  world.server.delete(TOPIC_KIND, NAMESPACE, 'orders');
   for (const kind of ['Service', 'ServiceAccount', 'PodDisruptionBudget']) leave(world, kind);
   const without = { podMonitor: false, prometheusRule: false, labels: {} };
   world.apply(NAME, { replicas: 4, image: 'better', networkPolicy: false, monitoring: without });

@@ -1,6 +1,6 @@
 /** A right or a password that a WalrusUser no longer has ends, whatever else is wrong. */
 import { describe, expect, test } from '@jest/globals';
-import { USER_KIND, type WalrusUser } from '../api/walrusUser.ts';
+import { USER_KIND, USER_PLURAL, type WalrusUser } from '../api/walrusUser.ts';
 import { TeamWorld, allow } from './teamWorld.ts';
 import { NAMESPACE } from './world.ts';
 
@@ -48,13 +48,10 @@ describe('a removed ACL is revoked', () => {
       world.refuse(({ name }) => name === 'sea-user-aaa', 503),
     'while its status cannot be written': (world) =>
       world.refuse(({ name, verb }) => name === 'api' && verb !== 'get'),
-    'while the list of users belongs to something else': (world) => {
-      world.server.remove('Secret', NAMESPACE, 'sea-users');
-      putSecret(world, 'sea-users', { theirs: 'text' });
-    },
-    'while the list of users cannot be written': async (world) => {
-      world.refuse(({ name, verb }) => name === 'sea-users' && verb !== 'get');
-      await world.declare(USER_KIND, `${NAMESPACE}/new`);
+    'while its finalizer is missing and cannot be added': (world) => {
+      const metadata = { namespace: NAMESPACE, name: 'api', finalizers: [] };
+      world.refuse(({ resource, verb }) => resource === USER_PLURAL && verb === 'patch');
+      world.server.put({ kind: USER_KIND, metadata });
     },
   };
 
@@ -78,11 +75,11 @@ describe('a removed ACL is revoked', () => {
     expect(world.rules).toEqual(['api Write by-hand']);
   });
 
-  test('with its object, while the list of users cannot be written', async () => {
+  test('with its object, while no finalizer can be removed', async () => {
     const world = await TeamWorld.open();
     await world.declare(USER_KIND, API, allow('Write Topic a'));
-    await obstacles['while the list of users cannot be written']!(world);
-    world.server.remove(USER_KIND, NAMESPACE, 'api');
+    world.refuse(({ resource, verb }) => resource === USER_PLURAL && verb === 'patch');
+    world.server.delete(USER_KIND, NAMESPACE, 'api');
     await world.run(MINUTE_MS);
     expect([world.userNames, world.rules]).toEqual([[], []]);
   });
@@ -91,7 +88,7 @@ describe('a removed ACL is revoked', () => {
     const world = await TeamWorld.open();
     const spec = { ...allow('Write Topic a'), limits: { connections: 5 } };
     for (const place of [API, `${NAMESPACE}/other`]) await world.declare(USER_KIND, place, spec);
-    world.server.remove(USER_KIND, NAMESPACE, 'api');
+    world.server.delete(USER_KIND, NAMESPACE, 'api');
     await world.run(MINUTE_MS);
     expect(world.rules).toEqual(['other Write a']);
     expect(Object.fromEntries(world.access.limits)).toEqual({ api: {}, other: { connections: 5 } });
@@ -102,7 +99,7 @@ describe('a removed ACL is revoked', () => {
     await world.declare(USER_KIND, API, allow('Write Topic a'));
     const [acl] = world.access.acls;
     world.access.acls = Array.from({ length: 1001 }, (_, at) => ({ ...acl!, name: `t${at}` }));
-    world.server.remove(USER_KIND, NAMESPACE, 'api');
+    world.server.delete(USER_KIND, NAMESPACE, 'api');
     await world.run(MINUTE_MS);
     expect(world.rules).toEqual([]);
   });

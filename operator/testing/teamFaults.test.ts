@@ -26,7 +26,7 @@ test('a rejected topic gives no claim to one that an administrator creates later
   world.topics.refusal = null;
   world.topics.create(world.nodes, 'shop-a');
   await world.declare(TOPIC_KIND, 'shop/shop-a', { replicas: 3 });
-  world.server.remove(TOPIC_KIND, 'shop', 'shop-a');
+  world.server.delete(TOPIC_KIND, 'shop', 'shop-a');
   await world.run(PASS_MS);
   expect(world.topicNames).toEqual(['shop-a']);
 });

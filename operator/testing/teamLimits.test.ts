@@ -149,7 +149,7 @@ test('a paused topic keeps an emergency change, whatever its team does', async (
     world.topics.alter(world.nodes, name, { configs: { retentionMs: 1000 } });
   await world.run(PASS_MS);
   expect([retentionOf('shop-a'), retentionOf('shop-b')]).toEqual([1000, 7 * DAY_MS]);
-  world.server.remove(TOPIC_KIND, 'shop', 'shop-a');
+  world.server.delete(TOPIC_KIND, 'shop', 'shop-a');
   await world.run(2000);
   const renamed = { ...spec, topicName: 'shop-a' };
   expect(await world.declare(TOPIC_KIND, 'shop/other', renamed)).toMatch(/^Paused/);
@@ -192,7 +192,7 @@ test.each(['object', 'grant'])(
   async (what) => {
     const world = await openWithPausedUser();
     if (what === 'grant') world.grant({});
-    else world.server.remove(USER_KIND, 'shop', 'shop-api');
+    else world.server.delete(USER_KIND, 'shop', 'shop-api');
     await world.run(2000);
     await world.declare(USER_KIND, 'shop/again', {
       userName: 'shop-api',
@@ -205,7 +205,7 @@ test.each(['object', 'grant'])(
 
 test('a user that is declared again names what its pause has left behind', async () => {
   const world = await openWithPausedUser();
-  world.server.remove(USER_KIND, 'shop', 'shop-api');
+  world.server.delete(USER_KIND, 'shop', 'shop-api');
   await world.run(2000);
   world.apply('sea', { pausedUsers: [] });
   expect(await world.declare(USER_KIND, 'shop/shop-api', allow('Read Topic shop-*'))).toMatch(

@@ -74,7 +74,7 @@ test("a team cannot take another's identity or Secret", async () => {
   for (const [at, spec] of specs.entries()) {
     const own = { ...spec, ...allow('Read Topic shop-*') };
     expect(await world.declare(USER_KIND, `shop/u${at}`, own)).toMatch(/^NotGranted/);
-    world.server.remove(USER_KIND, 'shop', `u${at}`);
+    world.server.delete(USER_KIND, 'shop', `u${at}`);
   }
   expect(await world.declare(USER_KIND, 'other/shop-api')).toContain('not in spec.grants');
   const password = { secretName: 'sea-access', key: 'password' };
@@ -119,14 +119,14 @@ test('quotas and counts stay within the grant, retained topics included', async 
   expect(await world.declare(USER_KIND, 'shop/shop-b', many)).toContain('at most 100 ACLs');
   expect(world.rules).toHaveLength(100);
   await world.declare(TOPIC_KIND, 'shop/shop-a', { partitions: 3, deletionPolicy: 'Retain' });
-  world.server.remove(TOPIC_KIND, 'shop', 'shop-a');
+  world.server.delete(TOPIC_KIND, 'shop', 'shop-a');
   expect(await world.declare(TOPIC_KIND, 'shop/shop-b', { partitions: 3 })).toContain(
     'maxPartitions',
   );
   expect(await world.declare(TOPIC_KIND, 'shop/shop-b', { partitions: 2 })).toBe('AsDeclared');
   expect(await world.declare(TOPIC_KIND, 'shop/shop-c')).toContain('maxTopics');
   expect(await world.declare(TOPIC_KIND, 'shop/shop-a')).toBe('AsDeclared');
-  world.server.remove(TOPIC_KIND, 'shop', 'shop-a');
+  world.server.delete(TOPIC_KIND, 'shop', 'shop-a');
   await world.run(PASS_MS);
   expect(world.topicNames).toEqual(['shop-b', 'shop-c']);
 });
@@ -137,7 +137,7 @@ test("a forged status deletes nobody else's topic, and adoption needs consent", 
     const topicId = world.topics.create(world.nodes, name);
     expect(await world.declare(TOPIC_KIND, `shop/${name}`)).toMatch(/^NotGranted/);
     Object.assign(world.server.find(TOPIC_KIND, 'shop', name)!['status'] as object, { topicId });
-    world.server.remove(TOPIC_KIND, 'shop', name);
+    world.server.delete(TOPIC_KIND, 'shop', name);
   }
   await world.run(PASS_MS);
   expect(world.topicNames).toEqual(['billing-paid', 'shop-old']);
@@ -159,7 +159,7 @@ test('withdrawing a grant ends the access and keeps the topics, and can be undon
   const password = world.access.passwords.get('shop-api');
   world.grant({});
   await world.run(2000);
-  world.server.remove(TOPIC_KIND, 'shop', 'shop-b');
+  world.server.delete(TOPIC_KIND, 'shop', 'shop-b');
   await world.run(2000);
   expect([world.userNames, world.rules]).toEqual([[], []]);
   world.grant({ shop: {} });
@@ -221,7 +221,7 @@ test.each([1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11])(
       'AsDeclared',
       'AsDeclared',
     ]);
-    world.server.remove(USER_KIND, 'shop', 'shop-a');
+    world.server.delete(USER_KIND, 'shop', 'shop-a');
     await world.run(3 * PASS_MS);
     expect([world.userNames, world.rules, world.breaches]).toEqual([[], [], []]);
   },

@@ -1,8 +1,7 @@
 /** Whole operators and WalrusTopics: they are made, changed, refused and deleted. */
-import { describe, expect, test } from '@jest/globals';
+import { expect, test } from '@jest/globals';
 import { WalrusError } from '../../base/errors.ts';
 import type { LogFields } from '../../base/system/log.ts';
-import { KIND } from '../api/walrusCluster.ts';
 import { TOPIC_KIND, TOPIC_PLURAL } from '../api/walrusTopic.ts';
 import type { WalrusTopic } from '../api/walrusTopic.ts';
 import { TOPICS_MISSING } from '../controller/topicController.ts';
@@ -27,7 +26,7 @@ class TopicWorld extends World {
   }
 
   undeclare(name: string): void {
-    this.server.remove(TOPIC_KIND, NAMESPACE, name);
+    this.server.delete(TOPIC_KIND, NAMESPACE, name);
   }
 
   /** As `kubectl get wtopic` shows it. */
@@ -171,88 +170,6 @@ test('a deleted object leaves the topic, unless its policy is Delete and no othe
   expect(world.breaches).toEqual([]);
 });
 
-test('a deletion while no operator leads is carried out by the next one, without a finalizer', async () => {
-  const world = await worldWithCluster();
-  world.declare('orders', { deletionPolicy: 'Delete' });
-  await world.run(1000);
-  expect(world.server.find(TOPIC_KIND, NAMESPACE, 'orders')?.metadata).not.toHaveProperty(
-    'finalizers',
-  );
-  const { operator } = world.startOperator('b');
-  await world.run(10_000);
-  expect(operator.isLeading).toBe(false);
-  world.first?.process.kill();
-  world.undeclare('orders');
-  await world.run(MINUTE_MS);
-  expect(operator.isLeading).toBe(true);
-  expect([...world.inCluster.keys()]).toEqual([]);
-  expect(world.breaches).toEqual([]);
-});
-
-describe('an object with the policy Delete that is deleted while no operator runs', () => {
-  async function missDeletion(before?: (world: TopicWorld) => void): Promise<TopicWorld> {
-    const world = await worldWithCluster();
-    world.declare('orders', { deletionPolicy: 'Delete' });
-    await world.run(MINUTE_MS);
-    before?.(world);
-    await world.run(1000);
-    world.first?.process.kill();
-    world.undeclare('orders');
-    world.startOperator('b');
-    await world.run(5 * MINUTE_MS);
-    return world;
-  }
-
-  test('is announced, and its topic is deleted after ten minutes', async () => {
-    const world = await missDeletion();
-    expect(world.events(CLUSTER).at(-1)).toMatch(/^The WalrusTopic of orders .* in 10 minutes/);
-    expect([...world.inCluster.keys()]).toEqual(['orders']);
-    await world.run(10 * MINUTE_MS);
-    expect([...world.inCluster.keys(), ...world.breaches]).toEqual([]);
-    expect(world.steps).toEqual(['TopicDeleted']);
-  });
-
-  test('keeps its topic if the policy had become Retain', async () => {
-    const world = await missDeletion((each) => each.declare('orders'));
-    await world.run(20 * MINUTE_MS);
-    expect([...world.inCluster.keys()]).toEqual(['orders']);
-  });
-
-  test.each<[string, (world: TopicWorld) => void]>([
-    ['declared again', (world) => world.declare('orders')],
-    ['paused', (world) => world.apply(CLUSTER, { pausedTopics: ['orders'] })],
-    [
-      'created again by hand',
-      (world) => world.topics.create(world.kubernetes.nodesOf(NAMESPACE, CLUSTER), 'orders'),
-    ],
-  ])('keeps a topic that is %s in time', async (_, rescue) => {
-    const world = await missDeletion();
-    rescue(world);
-    await world.run(20 * MINUTE_MS);
-    world.apply(CLUSTER, { pausedTopics: [] });
-    await world.run(20 * MINUTE_MS);
-    expect([...world.inCluster.keys(), ...world.steps]).toEqual(['orders']);
-  });
-
-  test('keeps its topic in a restored cluster, to which the ledger has returned first', async () => {
-    const world = await missDeletion();
-    const backup = [...world.inCluster];
-    const ledger = world.server.find('Secret', NAMESPACE, 'sea-deletions-ledger');
-    world.server.remove(KIND, NAMESPACE, CLUSTER);
-    await world.run(MINUTE_MS);
-    const metadata = {
-      namespace: NAMESPACE,
-      name: 'sea-deletions-ledger',
-      labels: ledger?.metadata['labels'],
-    };
-    world.server.put({ kind: 'Secret', metadata, data: ledger?.['data'] });
-    world.apply(CLUSTER, {});
-    for (const [topic, info] of backup) world.inCluster.set(topic, info);
-    await world.run(30 * MINUTE_MS);
-    expect([...world.inCluster.keys()]).toEqual(['orders']);
-  });
-});
-
 test('a paused name that no object declares is reported', async () => {
   const world = await worldWithCluster();
   const paused = (): string | undefined =>
@@ -292,23 +209,4 @@ test('without the WalrusTopic CRD, clusters are managed, and that is reported on
   await world.run(10 * MINUTE_MS);
   expect([...world.inCluster.keys()]).toEqual(['orders']);
   expect(world.breaches).toEqual([]);
-});
-
-test('a standby operator does not repeat a deletion in a later cluster of the same name', async () => {
-  const world = await worldWithCluster();
-  world.declare('orders', { deletionPolicy: 'Delete' });
-  const { operator } = world.startOperator('b');
-  await world.run(10_000);
-  const backup = [...world.inCluster];
-  world.undeclare('orders');
-  await world.run(2000);
-  expect(world.inCluster.size).toBe(0);
-  world.server.remove(KIND, NAMESPACE, CLUSTER);
-  await world.run(MINUTE_MS);
-  world.apply(CLUSTER, {});
-  for (const [name, topic] of backup) world.inCluster.set(name, topic);
-  await world.settle(CLUSTER, 5 * MINUTE_MS);
-  world.first?.process.kill();
-  await world.run(MINUTE_MS);
-  expect([operator.isLeading, ...world.inCluster.keys()]).toEqual([true, 'orders']);
 });

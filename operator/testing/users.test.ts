@@ -3,7 +3,8 @@ import { X509Certificate } from 'node:crypto';
 import { describe, expect, jest, test } from '@jest/globals';
 import { USER_KIND } from '../api/walrusUser.ts';
 import type { WalrusUser } from '../api/walrusUser.ts';
-import { claimLabelsOf } from '../desired/names.ts';
+import { FINALIZER } from '../controller/finalizers.ts';
+import { KubeError } from '../kube/api.ts';
 import { Reports } from '../controller/reports.ts';
 import { loseObjects } from './restoredObjects.ts';
 import { NAMESPACE, World } from './world.ts';
@@ -51,7 +52,7 @@ class UserWorld extends World {
   }
 
   undeclare(name: string): void {
-    this.server.remove(USER_KIND, NAMESPACE, name);
+    this.server.delete(USER_KIND, NAMESPACE, name);
   }
 
   userOf(name: string): WalrusUser {
@@ -325,12 +326,13 @@ test('the status of an adopted user says how to keep it, and that works', async 
   expect(world.passwords).toEqual({ ann: 'own' });
 });
 
-test('a user is deleted with its object, even if no operator runs then, without a finalizer', async () => {
+test('a user is deleted with its object, even if no operator runs then', async () => {
   const world = await UserWorld.open();
   world.declare('gone', { rules: [WRITE], limits: { connections: 9 } });
   world.declare('kept', { deletionPolicy: 'Retain' });
   await world.run(1000);
-  expect(world.userOf('gone').metadata).not.toHaveProperty('finalizers');
+  const finalizers = ['gone', 'kept'].map((name) => world.userOf(name).metadata.finalizers);
+  expect(finalizers).toEqual([[FINALIZER], undefined]);
   world.first?.process.kill();
   for (const name of ['gone', 'kept']) world.undeclare(name);
   await world.run(MINUTE_MS);
@@ -349,6 +351,7 @@ test('a recreated object gets a new user, with another password', async () => {
   await world.run(1000);
   const former = world.passwords['shop'];
   world.undeclare('shop');
+  await world.run(1000);
   world.declare('shop');
   await world.run(1000);
   expect(world.passwords['shop']).not.toBe(former);
@@ -368,16 +371,16 @@ test("the operator's own user belongs to no object", async () => {
   expect(world.passwords).toEqual({ 'walrus-operator': 'own' });
 });
 
-test('a foreign Secret is not overwritten', async () => {
+test('a user gains nothing until its object has the finalizer', async () => {
   const world = await UserWorld.open();
-  world.server.remove('Secret', NAMESPACE, 'sea-users');
-  world.putSecret('sea-users', 'theirs');
-  const before = world.server.find('Secret', NAMESPACE, 'sea-users');
-  world.declare('shop');
+  const { onRequest } = world.server;
+  world.server.onRequest = ({ resource, verb }) => {
+    if (resource === 'walrususers' && verb === 'patch') throw new KubeError(403, '', 'not here');
+  };
+  world.declare('shop', { rules: [WRITE] });
   await world.run(1000);
-  expect(world.reason('shop')).toBe('SecretUnusable');
-  expect(world.server.find('Secret', NAMESPACE, 'sea-users')).toEqual(before);
-  world.server.remove('Secret', NAMESPACE, 'sea-users');
+  expect([world.reason('shop'), world.passwords, world.rules]).toEqual(['Refused', {}, []]);
+  world.server.onRequest = onRequest;
   await world.run(MINUTE_MS);
   expect(world.reason('shop')).toBe('AsDeclared');
 });
@@ -445,23 +448,19 @@ describe('after a restore of the objects with new UIDs', () => {
     loseObjects(world, [USER_KIND, 'Secret'])('Secret');
     world.declare('shop', { userName: 'other' });
     await world.run(MINUTE_MS);
-    expect([world.reason('shop'), world.passwords]).toEqual(['SecretUnusable', {}]);
+    const names = Object.keys(world.passwords);
+    expect([world.reason('shop'), names]).toEqual(['SecretUnusable', ['shop']]);
   });
 });
 
 describe('in a restored cluster', () => {
   const restore = { from: 's3://bucket' };
 
-  test("a copy of the original's Secrets deletes no user", async () => {
+  test('a restored user is deleted only with its object', async () => {
     const world = await UserWorld.open();
     world.apply(CLUSTER, { restore });
     await world.settle(CLUSTER, 10 * MINUTE_MS);
     world.inCluster.passwords.set('shop', 'old');
-    const labels = claimLabelsOf(world.clusterOf(CLUSTER));
-    const metadata = { namespace: NAMESPACE, name: 'sea-users', labels };
-    const data = { uids: btoa('{"shop":"gone"}'), clusterId: btoa('original') };
-    world.server.remove('Secret', NAMESPACE, 'sea-users');
-    world.server.put({ kind: 'Secret', metadata, data });
     world.declare('shop');
     await world.run(MINUTE_MS);
     expect([world.reason('shop'), world.passwords]).toEqual(['PasswordKept', { shop: 'old' }]);
@@ -520,7 +519,7 @@ describe('users without a password', () => {
       `kubernetes:system:serviceaccount:${NAMESPACE}:shop Write literal orders`,
     ]);
     for (const name of ['pod', 'ann', 'old']) world.undeclare(name);
-    await world.run(1000);
+    await world.run(2000);
     expect(world.rules).toEqual([]);
     expect(Object.keys(world.passwords).filter((name) => name.includes(':'))).toEqual(['corp:old']);
   });

@@ -181,7 +181,7 @@ export class World {
 
   /** For tests that count users or ACLs. */
   async removeFirstUser(name: string): Promise<void> {
-    this.server.remove(USER_KIND, NAMESPACE, firstUserNameOf(name));
+    this.server.delete(USER_KIND, NAMESPACE, firstUserNameOf(name));
     await this.run(RESYNC_S * 1000);
   }
 

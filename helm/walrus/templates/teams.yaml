@@ -12,7 +12,7 @@ metadata:
 rules:
   - apiGroups: [walrus.io]
     resources: [walrustopics, walrususers]
-    verbs: [list, watch]
+    verbs: [list, watch, patch]
   - apiGroups: [walrus.io]
     resources: [walrustopics/status, walrususers/status]
     verbs: [patch]

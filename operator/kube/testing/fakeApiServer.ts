@@ -1,7 +1,7 @@
 /**
  * An API server in memory, as far as the operator can tell it from a real one: resource versions
  * and conflicts, generations, server-side apply with owners of fields, merge patches, the status
- * and scale subresources, preconditions of deletions, evictions, owners whose children go with
+ * and scale subresources, preconditions of deletions, finalizers, evictions, owners whose children go with
  * them, lists in pages, watches with bookmarks that expire. What Kubernetes' controllers and
  * kubelets do with the objects is the business of whoever uses it (`put`, `remove`).
  */
@@ -11,7 +11,7 @@ import type { Json, KubeRequest } from '../api.ts';
 import { APPLY, MERGE } from '../api.ts';
 import type { Stored } from '../listWatch.ts';
 import type { Kind } from '../paths.ts';
-import { kindOf, objectPath } from '../paths.ts';
+import { KINDS, kindOf, objectPath } from '../paths.ts';
 import { addressOf, matches, matchesFields } from './address.ts';
 import type { Address } from './address.ts';
 import { mayBeEvicted } from './disruption.ts';
@@ -64,6 +64,9 @@ export class FakeApiServer {
   definition: Json | null = null;
   /** What a mutating hook makes of an object that is applied. */
   onAdmission: (object: Stored) => Stored = (object) => object;
+
+  /** The kinds whose definitions, and the namespaces that, are being deleted. */
+  readonly terminating = new Set<string>();
 
   constructor(nowMs: () => number) {
     this.#nowMs = nowMs;
@@ -135,7 +138,13 @@ export class FakeApiServer {
     });
   }
 
-  /** At once, whatever its kind, with those that it owns. */
+  /** A user's `kubectl delete`, which waits for no finalizer. */
+  delete(kind: string, namespace: string, name: string): void {
+    const entry = this.#entries.get(objectPath(kindOf(kind), namespace, name));
+    if (entry !== undefined) this.#delete(entry);
+  }
+
+  /** At once, whatever its kind and finalizers, with those that it owns. */
   remove(kind: string, namespace: string, name: string): void {
     const path = objectPath(kindOf(kind), namespace, name);
     const entry = this.#entries.get(path);
@@ -151,9 +160,20 @@ export class FakeApiServer {
   request(user: string, request: KubeRequest): Json {
     const address = addressOf(request.path);
     if (this.definition !== null && request.path.startsWith('/openapi/')) return this.definition;
-    if (address === null) throw notFound(request.path);
+    if (address === null) return this.#describe(user, request);
     this.#note(user, request, address);
     return this.#serve(request, address);
+  }
+
+  /** Discovery and namespaces, which are not stored. */
+  #describe(user: string, { path, body }: KubeRequest): Json {
+    const name = /^\/api\/v1\/namespaces\/([^/]+)$/.exec(path)?.[1];
+    if (name === undefined) return discoveryAt(path, this.terminating);
+    const asked = { user, verb: 'get', group: '', resource: 'namespaces', namespace: name, name };
+    this.asked.push({ ...asked, path, body });
+    this.onRequest({ ...asked, path, body });
+    const deletionTimestamp = new Date(this.#nowMs()).toISOString();
+    return { metadata: { name, ...(this.terminating.has(name) && { deletionTimestamp }) } };
   }
 
   #serve(request: KubeRequest, address: Address): Json {
@@ -169,7 +189,10 @@ export class FakeApiServer {
     const next = method === 'PUT' ? put(entry, address, request) : patch(entry, address, request);
     const manager = managerOf(request, address);
     entry.owners.update(entry.object, next, manager);
-    return this.#replace(entry, next);
+    const stored = this.#replace(entry, next);
+    if (isFinalized(entry))
+      this.remove(entry.kind.kind, stored.metadata.namespace, stored.metadata.name);
+    return stored;
   }
 
   /** For a watch. */
@@ -279,10 +302,10 @@ export class FakeApiServer {
     }
   }
 
-  /** A pod goes when its kubelet has stopped it. */
+  /** A pod goes when its kubelet has stopped it, and other objects with their last finalizer. */
   #delete({ kind, object }: Entry): void {
     const { namespace, name } = object.metadata;
-    if (kind.kind !== 'Pod') {
+    if (kind.kind !== 'Pod' && !hasFinalizers(object)) {
       this.remove(kind.kind, namespace, name);
       return;
     }
@@ -343,6 +366,26 @@ export class FakeApiServer {
   #wake(): void {
     for (const listener of [...this.#listeners]) listener();
   }
+}
+
+function hasFinalizers({ metadata }: Stored): boolean {
+  return ((metadata['finalizers'] ?? []) as readonly string[]).length > 0;
+}
+
+function isFinalized({ kind, object }: Entry): boolean {
+  const isDeleted = object.metadata['deletionTimestamp'] !== undefined;
+  return isDeleted && kind.kind !== 'Pod' && !hasFinalizers(object);
+}
+
+/** The resources of an API version. A definition that is being deleted allows no writes. */
+function discoveryAt(path: string, terminating: ReadonlySet<string>): Json {
+  const kinds = KINDS.filter(({ apiVersion }) => path === `/apis/${apiVersion}`);
+  if (kinds.length === 0) throw notFound(path);
+  const resources = kinds.map(({ kind, plural }) => ({
+    name: plural,
+    verbs: terminating.has(kind) ? ['delete', 'get'] : ['delete', 'get', 'create'],
+  }));
+  return { resources };
 }
 
 function pathOf({ kind, namespace, name }: Address): string {

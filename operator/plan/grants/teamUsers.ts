@@ -30,6 +30,8 @@ export interface UserOwner {
   readonly uid: string;
   /** It was adopted with a password that only it knows, so it loses only its ACLs and quotas. */
   readonly keepsPassword: boolean;
+  /** Its object went with the definition or the cluster. The team's next one continues with it. */
+  readonly isRetained?: true;
 }
 
 export interface TeamFacts {
@@ -50,11 +52,12 @@ export interface Admission {
   readonly excessRules: readonly Acl[];
 }
 
-export function admitUsers(facts: TeamFacts, users: readonly WalrusUser[]): Admission {
+export function admitUsers(given: TeamFacts, users: readonly WalrusUser[]): Admission {
   const denials = new Map<string, string>();
   const reserved = new Set(users.filter((each) => !isOfTeam(each)).map(userNameOf));
-  const owners = unseenOwners(facts, reserved);
   const ofTeams = oldestFirst(users.filter(isOfTeam));
+  const facts = { ...given, owners: withSuccessors(given.owners, ofTeams) };
+  const owners = unseenOwners(facts, reserved);
   const isHolder = (user: WalrusUser): boolean =>
     facts.owners.get(userNameOf(user))?.uid === user.metadata.uid;
   for (const user of [...ofTeams.filter(isHolder), ...ofTeams.filter((each) => !isHolder(each))]) {
@@ -83,11 +86,40 @@ export function admitUsers(facts: TeamFacts, users: readonly WalrusUser[]): Admi
   return { denials, owners, revoked, excessRules: excessAcls };
 }
 
-/** Objects that cannot be read are not gone. */
+/** Notes that the users of these objects are to stay without them. */
+export function withRetained(
+  owners: TeamFacts['owners'],
+  objects: readonly WalrusUser[],
+): TeamFacts['owners'] {
+  const uids = new Set(objects.map(({ metadata }) => metadata.uid));
+  return new Map(
+    [...owners].map(([name, owner]) => [
+      name,
+      uids.has(owner.uid) ? { ...owner, isRetained: true } : owner,
+    ]),
+  );
+}
+
+/** Gives each retained user to the oldest object of its team that declares it. */
+function withSuccessors(
+  owners: TeamFacts['owners'],
+  users: readonly WalrusUser[],
+): TeamFacts['owners'] {
+  const next = new Map(owners);
+  for (const user of users) {
+    const { namespace, uid } = user.metadata;
+    const owner = next.get(userNameOf(user));
+    if (owner?.isRetained !== true || owner.namespace !== namespace) continue;
+    next.set(userNameOf(user), { namespace, uid, keepsPassword: owner.keepsPassword });
+  }
+  return next;
+}
+
+/** Objects that cannot be read are not gone, and retained users need none. */
 function unseenOwners(facts: TeamFacts, reserved: ReadonlySet<string>): Map<string, UserOwner> {
   const { cluster, owners, isSeen } = facts;
-  const isKept = ([name, { namespace }]: [string, UserOwner]): boolean =>
-    !isSeen(namespace) &&
+  const isKept = ([name, { namespace, isRetained }]: [string, UserOwner]): boolean =>
+    (isRetained === true || !isSeen(namespace)) &&
     typeof grantOf(cluster, namespace) !== 'string' &&
     reservation(cluster, reserved, name) === null;
   return new Map([...owners].filter(isKept));
