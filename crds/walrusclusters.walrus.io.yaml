@@ -2120,6 +2120,10 @@ spec:
                   maxLength: 32
                   type: string
                   description: The id of the cluster. It is also stored on the cluster's volumes.
+                firstUser:
+                  maxLength: 253
+                  type: string
+                  description: The WalrusUser that the cluster came with. It is not created again if you delete it.
                 leader:
                   maxLength: 253
                   type: string

@@ -245,6 +245,7 @@ export const FIELDS: readonly string[] = [
   'status.featureLevel',
   'status.targetVersion',
   'status.clusterId',
+  'status.firstUser',
   'status.leader',
   'status.nodes',
   'status.nodes.nodeId',

@@ -21,10 +21,15 @@ const ACLS = [
   { resource: 'Cluster', operations: ['Describe'], effect: 'Allow' },
 ];
 
+/** Returns its name if it was ever created. `kubectl replace` drops annotations, but no status. */
+export function createdFirstUserOf({ metadata, status }: WalrusCluster): string | undefined {
+  return metadata.annotations?.[FIRST_USER_ANNOTATION] ?? status?.firstUser;
+}
+
 export function isFirstUserDue(cluster: WalrusCluster): boolean {
   const { metadata, spec } = cluster;
   if (spec.paused || metadata.deletionTimestamp !== undefined) return false;
-  const isCreated = metadata.annotations?.[FIRST_USER_ANNOTATION] !== undefined;
+  const isCreated = createdFirstUserOf(cluster) !== undefined;
   return !isCreated && clientDefaultOf(cluster) === 'Closed' && hasAccessControl(cluster);
 }
 

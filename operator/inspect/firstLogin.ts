@@ -1,6 +1,6 @@
 /** The credentials with which the plugin saves people a step on a closed cluster. */
 import type { WalrusCluster } from '../api/walrusCluster.ts';
-import { FIRST_USER_ANNOTATION } from '../desired/firstUser.ts';
+import { createdFirstUserOf } from '../desired/firstUser.ts';
 import { isKubeError } from '../kube/api.ts';
 import type { KubeApi } from '../kube/api.ts';
 import { readSecret } from '../observe/security.ts';
@@ -17,7 +17,7 @@ export async function readFirstLogin(
   api: Pick<KubeApi, 'request'>,
   cluster: WalrusCluster,
 ): Promise<Login | null> {
-  const name = cluster.metadata.annotations?.[FIRST_USER_ANNOTATION];
+  const name = createdFirstUserOf(cluster);
   if (name === undefined) return null;
   const secret = await readSecret(api, cluster, name).catch((error: unknown) => {
     if (isKubeError(error, 403)) return null;

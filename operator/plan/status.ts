@@ -3,6 +3,7 @@ import { OLDEST_PEER_VERSION } from '../../base/cluster/oldestPeer.ts';
 import { levelOfVersion } from '../../protocol/admin/upgrade.ts';
 import type { Condition } from '../api/conditions.ts';
 import type { WalrusClusterStatus } from '../api/walrusCluster.ts';
+import { createdFirstUserOf } from '../desired/firstUser.ts';
 import { bootstrapAddressOf, podName, selectorOf } from '../desired/names.ts';
 import type { Desired } from '../desired/types.ts';
 import type { Observed } from '../observe/types.ts';
@@ -34,6 +35,7 @@ export function statusOf(desired: Desired, observed: Observed, plan: Plan): Walr
     ...(desired.version === null ? {} : { targetVersion: desired.version }),
     ...featureLevelOf(observed),
     ...(clusterId === null ? {} : { clusterId }),
+    ...firstUserOf(observed),
     ...(leader === null ? {} : { leader: podName(cluster, leader) }),
     nodes: places.map((place) => ({
       ...nodeStatus(observed, place),
@@ -60,6 +62,11 @@ function featureLevelOf({ admin, cluster }: Observed): Pick<WalrusClusterStatus,
       : (admin.cluster.featureLevel ?? levelOfVersion(OLDEST_PEER_VERSION));
   const featureLevel = Math.max(reported, cluster.status?.featureLevel ?? 0);
   return featureLevel === 0 ? {} : { featureLevel };
+}
+
+function firstUserOf({ cluster }: Observed): Pick<WalrusClusterStatus, 'firstUser'> {
+  const firstUser = createdFirstUserOf(cluster);
+  return firstUser === undefined ? {} : { firstUser };
 }
 
 /** Those that have an address. */

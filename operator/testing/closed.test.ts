@@ -110,6 +110,16 @@ describe('a new cluster', () => {
     expect([world.server.all(USER_KIND), world.userNames]).toEqual([[], []]);
   });
 
+  test('does not bring its first user back after `kubectl replace`', async () => {
+    const world = await PortsWorld.create();
+    await world.removeFirstUser(NAME);
+    const metadata = { namespace: NAMESPACE, name: NAME, annotations: {} };
+    world.server.put({ kind: KIND, metadata });
+    await world.run(10 * MINUTE_MS);
+    expect([world.server.all(USER_KIND), world.userNames]).toEqual([[], []]);
+    expect(world.ports).toEqual([CLOSED]);
+  });
+
   test('gives its first user a Secret, although a backup has brought that user', async () => {
     const world = new PortsWorld();
     world.access.passwords.set('sea-app', 'of the original');

@@ -199,6 +199,12 @@ export const status = object({
       Type.String({ maxLength: 32 }),
     ),
   ),
+  firstUser: Type.Optional(
+    described(
+      'The WalrusUser that the cluster came with. It is not created again if you delete it.',
+      Type.String({ maxLength: 253 }),
+    ),
+  ),
   leader: Type.Optional(
     described("The name of the metadata leader's pod.", Type.String({ maxLength: 253 })),
   ),
