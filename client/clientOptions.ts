@@ -47,6 +47,19 @@ export interface ClientOptions {
   readonly signal?: AbortSignal | undefined;
 }
 
+/** How to connect as a WalrusUser on Kubernetes. */
+export interface SecretClientOptions extends Omit<
+  ClientOptions,
+  'addresses' | 'user' | 'password' | 'token' | 'tls' | 'allowPlaintextCredentials'
+> {
+  /** Where the user's Secret is mounted. It has the address, the CA and the credentials. */
+  readonly secretDir: string;
+  /** Replaces the address in the Secret, for an external listener. */
+  readonly addresses?: readonly string[];
+  /** For a user with `spec.password`, whose Secret has none. */
+  readonly password?: string | (() => string | Promise<string>);
+}
+
 /** The checked options, with all defaults. */
 type ClientSettings = Required<
   Omit<ClientOptions, 'user' | 'password' | 'token' | 'signal' | 'allowPlaintextCredentials'>
@@ -87,11 +100,15 @@ export const CREDENTIALS = {
   allowPlaintextCredentials: BOOLEAN,
 } as const;
 
-const OPTIONS: OptionsOf<ClientOptions> = {
+type GivenOptions = ClientOptions & { readonly secretDir?: string };
+
+const OPTIONS: OptionsOf<GivenOptions> = {
   call: 'connect()',
   main: 'addresses',
   kinds: {
     addresses: required(listOf('addresses', ADDRESS)),
+    // `connect` has already replaced it. It is listed for the hint about a misspelled name.
+    secretDir: NON_EMPTY_STRING,
     ...CREDENTIALS,
     clientName: STRING,
     connectTimeoutMs: number(0),
@@ -107,7 +124,10 @@ const OPTIONS: OptionsOf<ClientOptions> = {
  * @throws {WalrusError} INVALID_CONFIG
  */
 export function settingsOf(options: ClientOptions): ClientSettings {
-  const { user, password, token, ...settings } = { ...DEFAULTS, ...checkOptions(OPTIONS, options) };
+  const { user, password, token, ...settings } = {
+    ...DEFAULTS,
+    ...checkOptions<GivenOptions>(OPTIONS, options),
+  };
   return {
     ...settings,
     addresses: settings.addresses.map((each) => addressOf(each) ?? each),

@@ -5,8 +5,9 @@ import { WalrusError } from '../base/errors.ts';
 import { failureOfText } from '../protocol/text.ts';
 import { Client } from './client.ts';
 import { CREDENTIALS, checkAddress, credentialsOf, settingsOf } from './clientOptions.ts';
-import type { ClientOptions } from './clientOptions.ts';
+import type { ClientOptions, SecretClientOptions } from './clientOptions.ts';
 import { systemWorld, useNativeCrc32c } from './io/system.ts';
+import { withSecret } from './io/userSecret.ts';
 import { TextClient } from './textClient.ts';
 import type { TextReply } from './textClient.ts';
 import { TLS, checkTls } from './net/tlsOptions.ts';
@@ -32,7 +33,7 @@ export type { Admin } from './admin/admin.ts';
 export type { ConsumerGroupDescription, GroupLag } from './admin/groupAdmin.ts';
 export type { TopicDescription } from './admin/topicAdmin.ts';
 export type { Client } from './client.ts';
-export type { ClientOptions } from './clientOptions.ts';
+export type { ClientOptions, SecretClientOptions } from './clientOptions.ts';
 export type { CloseOptions } from './closing.ts';
 export type {
   ConsumedBatch,
@@ -109,12 +110,13 @@ export type { StorageQuota } from '../base/cluster/storageQuotas.ts';
  * Connects to a cluster. Returns immediately; the first request opens a connection.
  * @throws {WalrusError} INVALID_CONFIG
  */
-export function connect(options: ClientOptions): Promise<Client> {
+export function connect(options: ClientOptions | SecretClientOptions): Promise<Client> {
   useNativeCrc32c();
   // Invalid options reject the promise.
-  return new Promise((resolve) =>
-    resolve(new Client(systemWorld(checkTls(settingsOf(options).tls)), options)),
-  );
+  return new Promise((resolve) => {
+    const resolved = withSecret(options);
+    resolve(new Client(systemWorld(checkTls(settingsOf(resolved).tls)), resolved));
+  });
 }
 
 /** Turns an `ERR` reply into an error. */

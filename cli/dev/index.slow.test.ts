@@ -8,7 +8,7 @@ import path from 'node:path';
 import { text } from 'node:stream/consumers';
 import { freeBasePort } from '../../base/testing/ports.ts';
 import { connect } from '../../client/index.ts';
-import type { Client, ClientOptions } from '../../client/index.ts';
+import type { Client, ClientOptions, TlsOptions } from '../../client/index.ts';
 import { waitFor } from '../../scripts/tools/wait.ts';
 import { startCluster } from './index.ts';
 import type { ClusterOptions, TestCluster } from './index.ts';
@@ -120,6 +120,23 @@ describe('startCluster()', () => {
     });
     await expect(describeAs({})).rejects.toMatchObject({ code: 'AUTHENTICATION_FAILED' });
     await expect(describeAs({ ...admin, tls: false })).rejects.toThrow('TLS');
+  });
+
+  test('admits a client that has only the Secret of a WalrusUser', async () => {
+    const { addresses, tls } = await started({
+      tls: true,
+      topics: ['t:2'],
+      users: [{ name: 'admin', password: 'secret' }],
+      settings: { accessControl: 'on', superUsers: ['admin'] },
+    });
+    const secretDir = fs.mkdtempSync(path.join(temporary, 'secret-'));
+    cleanups.push(() => fs.rmSync(secretDir, { recursive: true }));
+    const { caFile = '', ca = fs.readFileSync(caFile, 'utf8') } = tls as TlsOptions;
+    const texts = { address: addresses[0]!, username: 'admin', password: 'secret', 'ca.crt': ca };
+    for (const [key, value] of Object.entries(texts))
+      fs.writeFileSync(path.join(secretDir, key), value);
+    await using client = await connect({ secretDir });
+    expect((await client.admin.describeTopic('t')).partitions).toHaveLength(2);
   });
 
   test('names a port that a node cannot open', async () => {
