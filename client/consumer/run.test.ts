@@ -147,6 +147,31 @@ describe.each(OPENS)('%s', (_, open) => {
     expect([seen.finished, await committed(client, topic)]).toEqual([[0, 5, 1], 2]);
   });
 
+  for (const [when, stopMs] of [
+    ['while it runs', 500],
+    ['during its backoff', 1010],
+  ] as const) {
+    scenario(
+      `repeats nothing behind a record that fails once, if stopped ${when}`,
+      async (client) => {
+        const topic = await topicOf(client, ['abac']);
+        const reader = await open(client, topic);
+        const failOnce = failing(0, 1);
+        const started = Promise.withResolvers<undefined>();
+        const { seen, handler } = watched(async (record) => {
+          started.resolve(undefined);
+          if (record.offset === 0) await node.sleep(1000);
+          failOnce(record);
+        });
+        const running = reader.run(handler, { concurrency: 2 });
+        await started.promise;
+        await node.sleep(stopMs);
+        await Promise.all([reader.close(), running]);
+        expect([seen.finished, await committed(client, topic)]).toEqual([[1, 3, 0, 2], 4]);
+      },
+    );
+  }
+
   scenario('does not start the successor of a record that fails after stop()', async (client) => {
     const topic = await topicOf(client, ['aab']);
     const reader = await open(client, topic);
@@ -154,7 +179,7 @@ describe.each(OPENS)('%s', (_, open) => {
     const running = reader.run(handler, { concurrency: 2 });
     await node.sleep(500);
     await Promise.all([reader.close(), running]);
-    expect([seen.started, await committed(client, topic)]).toEqual([[0, 2], 0]);
+    expect([seen.started, await committed(client, topic)]).toEqual([[0, 2, 0, 0, 0], 0]);
   });
 
   scenario('is awaited by client.close(), and may still use the client', async (client) => {

@@ -152,7 +152,7 @@ export class Run implements RecordSink {
     void Promise.resolve().then(() => this.#startWorkers());
   }
 
-  /** Starts only what the last commit of a partition needs, and retries nothing of it. */
+  /** Starts only what the last commit of a partition needs. */
   wrapUp(cursor: Cursor): void {
     this.#windows.close(cursor, this.#nowMs() + CATCH_UP_MS_MAX);
     this.#dropUnserved();
@@ -246,12 +246,13 @@ export class Run implements RecordSink {
     }
   }
 
-  async #backOff({ window, offset, attemptCount }: Task, error: unknown): Promise<void> {
+  async #backOff(task: Task, error: unknown): Promise<void> {
+    const { window, offset, attemptCount } = task;
     const place = `offset ${offset} of ${keyOf(window.cursor.read)}`;
     this.#log(`attempt ${attemptCount} at ${place} failed in run()`, error);
     this.#repeatAfterFailedSend();
     const delayMs = RETRY_BACKOFF.jitteredMs(attemptCount - 1, this.#world.random);
-    await this.#windows.until(() => !window.isOpen, delayMs);
+    await this.#windows.until(() => !window.mayStart(task, this.#nowMs), delayMs);
   }
 
   /** The handler that gets the error of a buffered record need not be the one that has sent it. */

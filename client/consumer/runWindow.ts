@@ -6,6 +6,9 @@ import type { Offset } from '../../base/units.ts';
 import type { ConsumedRecord } from './consumedBatch.ts';
 import type { Cursor } from './cursor.ts';
 
+/** In a closed window. More would let a record that always fails delay every stop and rebalance. */
+const CLOSING_ATTEMPT_COUNT_MAX = 4;
+
 /** One record's way through the handler. */
 export interface Task {
   readonly window: RunWindow;
@@ -61,8 +64,8 @@ export class RunWindow {
   }
 
   /**
-   * Takes no more records, and retries none. Until a time, those that others have overtaken may
-   * still start, so that the commit can cover everything that has finished.
+   * Takes no more records. Until a time, those that others have overtaken may still start or be
+   * retried, so that the commit can cover everything that has finished.
    */
   close(untilMs: number): void {
     this.#closing = {
@@ -74,7 +77,8 @@ export class RunWindow {
   mayStart({ offset, attemptCount }: Task, nowMs: () => number): boolean {
     const closing = this.#closing;
     if (closing === null) return true;
-    return attemptCount === 0 && offset < closing.beforeOffset && nowMs() < closing.untilMs;
+    if (attemptCount >= CLOSING_ATTEMPT_COUNT_MAX) return false;
+    return offset < closing.beforeOffset && nowMs() < closing.untilMs;
   }
 
   start(task: Task): void {
