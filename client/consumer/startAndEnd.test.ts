@@ -127,6 +127,15 @@ describe('readers that share the partitions of a new group', () => {
     expect(await startOf(3)).toBe(0);
   });
 
+  scenario("skip nothing after a crash because a later one starts at 'latest'", async (client) => {
+    const topic = await node.topic(client, ['old'], ['a', 'b']);
+    const options = { topic, group: topic, until: 'latest' } as const;
+    const crashing = await client.consumer({ ...options, partitions: [1] });
+    await (await client.consumer({ ...options, partitions: [0], from: 'latest' })).close();
+    crashing.abort();
+    expect(await take(await client.consumer({ ...options, partitions: [1] }))).toEqual(['a', 'b']);
+  });
+
   scenario('each start at the offset that they name', async (client) => {
     const topic = await node.topic(client, ['a', 'b'], ['a', 'b']);
     for (const partition of [0, 1]) {
