@@ -7,7 +7,7 @@ import type { PodTls, TlsMode } from '../api/security.ts';
 import { withSecurityDefaults } from '../api/securityDefaults.ts';
 import type { WalrusClusterSpec } from '../api/walrusCluster.ts';
 import { certificates } from '../desired/certificate.ts';
-import { certificateNames, tlsOfPod } from '../desired/security.ts';
+import { WEAKER_ACCESS_VARIABLE, certificateNames, tlsOfPod } from '../desired/security.ts';
 import { NAMESPACE, World } from './world.ts';
 import type { OperatorProcess } from './world.ts';
 
@@ -124,9 +124,10 @@ describe('TLS', () => {
       await world.change(allPorts('Required', { secretName: 'mine' }));
       world.staysRequired = false;
       await world.change(allPorts('Disabled'));
-      expect(JSON.stringify(world.server.find('StatefulSet', NAMESPACE, NAME)?.['spec'])).toBe(
-        before,
-      );
+      const after = JSON.stringify(world.server.find('StatefulSet', NAMESPACE, NAME)?.['spec']);
+      // The nodes remember that clients needed TLS, so only this setting remains.
+      const weaker = `,${JSON.stringify({ name: WEAKER_ACCESS_VARIABLE, value: 'true' })}`;
+      expect([after.includes(weaker), after.replace(weaker, '')]).toEqual([true, before]);
     },
     SCENARIO_MS_MAX,
   );
