@@ -398,6 +398,24 @@ const CASES: readonly (readonly [string, Partial<Facts>, readonly string[]])[] =
     ],
   ],
   [
+    'more groups are stuck than get a finding each',
+    {
+      groups: ['a', 'b', 'c', 'd', 'e', 'f', 'g'].map((group) => ({
+        ...GROUP,
+        group,
+        unmovedMs: HOUR_MS,
+        behindMs: HOUR_MS,
+      })),
+    },
+    [
+      ...['a', 'b', 'c', 'd', 'e'].map(
+        (group) =>
+          `warning: Group ${group} has unread records and has not moved for 1h 0m | walrus group describe ${group}`,
+      ),
+      'warning: More groups have unread records and have not moved: f, g | walrus group list',
+    ],
+  ],
+  [
     'a record has just arrived in a quiet topic',
     { groups: [{ ...GROUP, unmovedMs: HOUR_MS, behindMs: 50 }] },
     [],

@@ -68,7 +68,7 @@ export const groupsStuck: Check = ({ groups }) => {
       (each.lag ?? 0) > 0 &&
       (each.stalledMs ?? ownStallMs(each)) > UNMOVED_MS_MAX,
   );
-  return byGroup(stuck).map(([group, places, first]): Finding => {
+  const findings = byGroup(stuck).map(([group, places, first]): Finding => {
     const age = ageText(first.unmovedMs ?? undefined);
     return {
       severity: 'warning',
@@ -76,6 +76,14 @@ export const groupsStuck: Check = ({ groups }) => {
       why: `Its consumers of ${places} are stopped, or cannot get past a record; delete the group if nobody uses it`,
       command: describeCommand(group),
     };
+  });
+  const others = [...new Set(stuck.map(({ group }) => quoted(group)))].slice(GROUPS_COUNT_MAX);
+  if (others.length === 0) return findings;
+  return findings.concat({
+    severity: 'warning',
+    what: `More groups have unread records and have not moved: ${listed(others)}`,
+    why: `Only the first ${GROUPS_COUNT_MAX} have a finding of their own`,
+    command: 'walrus group list',
   });
 };
 
