@@ -47,6 +47,8 @@ export const FEATURES = {
   leaseExtensions: 11,
   /** A forwarded batch says how long it may wait for its segment to open. */
   leaderWaits: 11,
+  /** Offsets remember how many partitions their topic had at the group's first commit. */
+  firstPartitionCounts: 11,
 } as const;
 
 export type Feature = keyof typeof FEATURES;

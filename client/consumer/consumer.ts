@@ -390,22 +390,6 @@ export class Consumer<Value = Buffer, Key = Buffer> {
       const place = { topic, topicId: known?.topicId, partition };
       this.#reading.add({ ...place, start, isNamed, mustCommitStart: isNamed });
     }
-    await this.#commitOwnStarts(partitions.filter((each) => committed?.has(each) === false));
-  }
-
-  /**
-   * Keeps a later consumer of other partitions, with another `from`, from starting the group in
-   * these. After a crash, this one would continue there, and skip what it has not read.
-   */
-  async #commitOwnStarts(uncommitted: readonly number[]): Promise<void> {
-    const { from, partitions, autoCommit } = this.#options;
-    if (partitions === undefined || from.type !== 'earliest' || autoCommit === false) return;
-    const starts = this.positions.filter(({ partition }) => uncommitted.includes(partition));
-    if (starts.length === 0) return;
-    await this.#group?.commit(starts).catch((error: unknown) => {
-      // While members read the topic, no standalone consumer commits there.
-      if (!isWalrusError(error) || error.details['problem'] !== 'NOT_EMPTY') throw error;
-    });
   }
 
   /** Where a partition starts that has neither a committed offset nor a start of its group. */

@@ -14,7 +14,7 @@ test('a start does not overwrite an offset that is committed just before it', as
     fake.offsets.set('t/1', { offset: offset(7), changedAt: fake.epoch });
     return undefined;
   };
-  const options = { topic: 't', group: 'g', from: 'latest', partitions: [0] } as const;
+  const options = { topic: 't', group: 'g', from: 'latest' } as const;
   await fake.until(fake.client().consumer(options));
   expect(fake.offsets.get('t/1')?.offset).toBe(7);
 });

@@ -1,9 +1,9 @@
 /**
  * Where a group starts in a topic, if that is not at the earliest record.
  *
- * Its first commit in a topic is preceded by one of the starts of all partitions, whoever reads
- * them. So a partition that has no offset beside others that do was added later, and is read from
- * its beginning. That commit is conditional, and so overwrites no other reader's progress.
+ * `from` applies to the partitions without an offset that the topic had at the group's first commit
+ * in it. One that was added later is read from its beginning. A reader's first commit is preceded
+ * by one of these starts, which is conditional, and so overwrites no other reader's progress.
  */
 import { isWalrusError } from '../../base/errors.ts';
 import type { WalrusError } from '../../base/errors.ts';
@@ -16,8 +16,8 @@ import type { ConnectionPool } from '../net/pool.ts';
 import {
   type LookupSettings,
   committedOffsets,
-  findCommittedTopics,
   isStaged,
+  listCommitted,
   startOf,
 } from './lookups.ts';
 
@@ -28,13 +28,15 @@ interface Settings extends LookupSettings {
   readonly group: string;
   /** Whether the reader has joined the group by the time it commits. */
   readonly isMember: boolean;
+  /** Of a consumer that reads only these. Others may have another `from`. */
+  readonly partitions?: readonly number[] | undefined;
 }
 
 export class GroupStarts {
   readonly #pool: Pick<ConnectionPool, 'call'>;
   readonly #settings: Settings;
-  /** By topic and partition, for the topics in which the group had no offsets. */
-  readonly #starts = new Map<string, readonly Offset[]>();
+  /** By topic and partition. */
+  readonly #starts = new Map<string, ReadonlyMap<number, Offset>>();
   readonly #uncommitted = new Set<string>();
 
   constructor(pool: Pick<ConnectionPool, 'call'>, settings: Settings) {
@@ -48,13 +50,20 @@ export class GroupStarts {
    */
   async find(counts: ReadonlyMap<string, number>, at: OffsetPosition): Promise<void> {
     if (at.type === 'earliest') return;
-    const { group, requestTimeoutMs } = this.#settings;
-    const started = await findCommittedTopics(this.#pool, group, requestTimeoutMs);
+    const { group, partitions, requestTimeoutMs } = this.#settings;
+    const committed = await listCommitted(this.#pool, group, requestTimeoutMs);
+    const byTopic = Map.groupBy(committed, ({ topic }) => topic);
     for (const [topic, count] of counts) {
-      if (started.has(topic)) continue;
-      const starts: Offset[] = [];
-      for (let partition = 0; partition < count; partition += 1)
-        starts.push(await startOf(this.#pool, { topic, partition, at }, this.#settings));
+      const offsets = byTopic.get(topic);
+      // If the cluster does not know, any partition may be new, so none is skipped.
+      const firstCount = offsets === undefined ? count : (offsets[0]?.firstPartitionCount ?? 0);
+      const started = new Set(offsets?.map(({ partition }) => partition));
+      const starts = new Map<number, Offset>();
+      for (const partition of partitions ?? Array(count).keys()) {
+        if (partition >= firstCount || started.has(partition)) continue;
+        starts.set(partition, await startOf(this.#pool, { topic, partition, at }, this.#settings));
+      }
+      if (starts.size === 0) continue;
       this.#starts.set(topic, starts);
       this.#uncommitted.add(topic);
     }
@@ -62,7 +71,7 @@ export class GroupStarts {
 
   /** The start of a partition without a committed offset; undefined for its beginning. */
   of({ topic, partition }: TopicPartition): Offset | undefined {
-    return this.#starts.get(topic)?.[partition];
+    return this.#starts.get(topic)?.get(partition);
   }
 
   /** Call it before offsets in these topics are committed or staged. */
@@ -71,7 +80,7 @@ export class GroupStarts {
       if (!this.#uncommitted.has(topic)) continue;
       const starts = this.#starts.get(topic) ?? [];
       await this.#commitFirst(
-        starts.map((offset, partition) => ({ topic, topicId, partition, offset })),
+        [...starts].map(([partition, offset]) => ({ topic, topicId, partition, offset })),
       );
       this.#uncommitted.delete(topic);
     }
@@ -80,7 +89,7 @@ export class GroupStarts {
   async #commitFirst(offsets: readonly NewOffset[]): Promise<void> {
     for (let count = 1; ; count += 1) {
       try {
-        await this.#commitIfNone(offsets);
+        await this.#commitMissing(offsets);
         return;
       } catch (error) {
         if (isStaged(error) || this.#isRejectedByOldNode(error)) return;
@@ -89,11 +98,12 @@ export class GroupStarts {
     }
   }
 
-  async #commitIfNone(offsets: readonly NewOffset[]): Promise<void> {
+  async #commitMissing(starts: readonly NewOffset[]): Promise<void> {
     const { group, isMember, requestTimeoutMs: timeoutMs } = this.#settings;
-    const partitions = offsets.map(({ topic, partition }) => ({ topic, partition }));
+    const partitions = starts.map(({ topic, partition }) => ({ topic, partition }));
     const known = await committedOffsets(this.#pool, { group, partitions }, timeoutMs);
-    if (known.offsets.some(({ offset }) => offset !== undefined)) return;
+    const offsets = starts.filter((_, index) => known.offsets[index]?.offset === undefined);
+    if (offsets.length === 0) return;
     const request = { group, unchangedSince: known.metadataEpoch, offsets, isGroupStart: isMember };
     const retry = ({ code }: WalrusError): CommitPositionsRequest | null =>
       code === 'CONFLICT' ? null : request;

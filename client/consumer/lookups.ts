@@ -6,6 +6,7 @@ import { APIS } from '../../protocol/client/apis.ts';
 import type {
   FetchPositionsRequest,
   FetchPositionsResponse,
+  FetchedOffset,
   TopicPartition,
 } from '../../protocol/client/fetchPositions.ts';
 import type { OffsetPosition } from '../../protocol/client/listOffsets.ts';
@@ -69,21 +70,18 @@ export async function startOf(
   return (await pool.call(APIS.ListOffsets, request, { timeoutMs })).offset;
 }
 
-/**
- * Finds the topics in which a group has committed offsets. There, a partition without one was
- * added later (groupStarts.ts).
- */
-export async function findCommittedTopics(
+/** Lists all offsets of a group, which need not exist. */
+export async function listCommitted(
   pool: Pick<ConnectionPool, 'call'>,
   group: string,
   timeoutMs: number,
-): Promise<ReadonlySet<string>> {
+): Promise<readonly FetchedOffset[]> {
   try {
-    const { offsets: positions } = await pool.call(APIS.FetchPositions, { group }, { timeoutMs });
-    return new Set(positions.flatMap(({ topic, offset }) => (offset === undefined ? [] : topic)));
+    const { offsets } = await pool.call(APIS.FetchPositions, { group }, { timeoutMs });
+    return offsets.filter(({ offset }) => offset !== undefined);
   } catch (error) {
     if (!isWalrusError(error, 'GROUP_NOT_FOUND')) throw error;
-    return new Set();
+    return [];
   }
 }
 

@@ -136,6 +136,18 @@ describe('readers that share the partitions of a new group', () => {
     expect(await take(await client.consumer({ ...options, partitions: [1] }))).toEqual(['a', 'b']);
   });
 
+  for (const order of [['latest', 'earliest'] as const, ['earliest', 'latest'] as const]) {
+    scenario(`each follow their own \`from\`: ${order.join(', then ')}`, async (client) => {
+      const topic = await node.topic(client, ['old'], ['old'], ['unread']);
+      for (const [partition, from] of order.entries()) {
+        const options = { topic, group: topic, from, until: 'latest' } as const;
+        await using consumer = await client.consumer({ ...options, partitions: [partition] });
+        expect(await take(consumer)).toEqual(from === 'latest' ? [] : ['old']);
+      }
+      expect(await offsetsOf(client, topic)).toEqual([1, 1]);
+    });
+  }
+
   scenario('each start at the offset that they name', async (client) => {
     const topic = await node.topic(client, ['a', 'b'], ['a', 'b']);
     for (const partition of [0, 1]) {

@@ -53,9 +53,16 @@ export class GroupOffsets {
       this.#sizeBytes += TOPIC_BYTES + topic.length;
     }
     this.#sizeBytes += sizeOf(value) - sizeOf(offsets.get(partition));
-    const { rawOffset, leaderEpoch, changedAt, text } = value;
+    const { rawOffset, leaderEpoch, changedAt, text, firstPartitionCount } = value;
     const next = rawOffset < 0 ? undefined : offset(rawOffset);
-    const committed = { offset: next, rawOffset, leaderEpoch, changedAt, text };
+    const committed = {
+      offset: next,
+      rawOffset,
+      leaderEpoch,
+      changedAt,
+      text,
+      firstPartitionCount,
+    };
     offsets.set(partition, value.isCopied === true ? { ...committed, isCopied: true } : committed);
   }
 

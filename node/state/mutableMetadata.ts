@@ -323,8 +323,16 @@ export class MutableMetadata extends SegmentIndexes implements IndexedMetadata {
   }
 
   putOffset(key: OffsetKey, value: OffsetValue): void {
-    this.offsets.set(key, value);
+    this.offsets.set(key, { ...value, firstPartitionCount: this.#firstPartitionCount(key) });
     this.#touchGroup(key.group);
+  }
+
+  #firstPartitionCount({ group, topic }: OffsetKey): number | undefined {
+    if (!supports(this, 'firstPartitionCounts')) return undefined;
+    const [earlier] = this.groups.get(group)?.get(topic)?.values() ?? [];
+    return earlier === undefined
+      ? this.topics.get(topic)?.partitions.length
+      : earlier.firstPartitionCount;
   }
 
   /** Deletes a group's offset in one partition or, without one, in the whole topic. */

@@ -199,6 +199,11 @@ export interface GroupOffset {
   readonly text: string;
   /** A mirror has set it, and may overwrite it (M6). */
   readonly isCopied?: boolean;
+  /**
+   * How many partitions the topic had at the group's first commit in it. Unknown if that was before
+   * feature level 11.
+   */
+  readonly firstPartitionCount?: number | undefined;
 }
 
 /** A consumer group's committed offsets: topic -> partition -> offset. */

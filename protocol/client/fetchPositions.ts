@@ -1,5 +1,5 @@
 /** FetchPositions: where a group continues to read. */
-import { added, list, omissible, optional, struct, u64 } from '../../base/binary/fields.ts';
+import { added, list, omissible, optional, struct, u32, u64 } from '../../base/binary/fields.ts';
 import type { ValueOf } from '../../base/binary/fields.ts';
 import { GROUP_NAME, OFFSET, PARTITION_NAME, apiOf } from './codec.ts';
 
@@ -19,10 +19,15 @@ const FETCHED_OFFSET = struct({
   offset: optional(OFFSET),
   /** Of the topic that the offset belongs to, if there is an offset. */
   topicId: added(2, u64),
+  /**
+   * How many partitions the topic had at the group's first commit in it, if the cluster knows. Only
+   * in the list of all offsets.
+   */
+  firstPartitionCount: added(3, u32),
 });
 export type FetchedOffset = ValueOf<typeof FETCHED_OFFSET>;
 /** A group's offset in a partition, as the library's admin calls return it. */
-export type CommittedOffset = Omit<FetchedOffset, 'topicId'>;
+export type CommittedOffset = Omit<FetchedOffset, 'topicId' | 'firstPartitionCount'>;
 
 const RESPONSE = struct({
   /** The epoch of the offsets, for `unchangedSince` of a commit. */
@@ -35,7 +40,7 @@ export const fetchPositions = {
   ...apiOf({
     apiKey: 10,
     name: 'FetchPositions',
-    versions: { min: 1, max: 2 },
+    versions: { min: 1, max: 3 },
     request: REQUEST,
     response: RESPONSE,
   }),

@@ -77,7 +77,8 @@ export class CommittedOffsets {
     if (known === undefined) throw groupNotFound(group);
     const fetched: FetchedOffset[] = [];
     for (const [topic, offsets] of known) {
-      for (const [partition, { offset }] of offsets) fetched.push({ topic, partition, offset });
+      for (const [partition, { offset, firstPartitionCount }] of offsets)
+        fetched.push({ topic, partition, offset, firstPartitionCount });
     }
     return { metadataEpoch, offsets: fetched };
   }

@@ -250,7 +250,7 @@ test('a table follows updates, tombstones and added partitions', async () => {
   expect([table.size, String(table.get('a')), table.has('x')]).toEqual([4, 'a', false]);
   const changes: string[] = [];
   table.onChange(({ key, value }) => changes.push(`${key}=${String(value)}`));
-  await world.wait(client.admin.alterTopic(topic, { partitions: 5 }));
+  await world.wait(client.admin.alterTopic(topic, { partitions: 5, force: true }));
   const producer = await world.wait(client.producer({ topic }));
   for (const key of ['a', 'b', 'c']) void producer.send({ key, value: key === 'a' ? 'A' : null });
   await world.wait(producer.flush().then(() => table.sync()));

@@ -73,6 +73,7 @@ import {
   LEVEL_6_VERSION,
   LEVEL_9_VERSION,
   LEVEL_10_VERSION,
+  LEVEL_11_VERSION,
 } from './snapshotVersions.ts';
 import { TRANSACTIONAL_ID } from './transactionFields.ts';
 import { topicMirrorField } from '../../../base/cluster/mirrors.ts';
@@ -350,6 +351,7 @@ function writeGroup(writer: ByteWriter, topics: OffsetsByTopic, version: number)
         if (version >= LEVEL_2_VERSION) w.text(committed.text);
         if (version >= LEVEL_3_VERSION) I32.write(w, committed.leaderEpoch);
         if (version >= LEVEL_5_VERSION) bool.write(w, committed.isCopied === true);
+        if (version >= LEVEL_11_VERSION) w.u32(committed.firstPartitionCount ?? 0);
       });
     },
   );
@@ -368,6 +370,7 @@ function readGroup(reader: ByteReader, state: MutableMetadata, version: number):
         text: version >= LEVEL_2_VERSION ? r.text() : '',
         leaderEpoch: version >= LEVEL_3_VERSION ? I32.read(r) : -1,
         isCopied: version >= LEVEL_5_VERSION && bool.read(r),
+        firstPartitionCount: (version >= LEVEL_11_VERSION && r.u32()) || undefined,
       });
     });
   });
