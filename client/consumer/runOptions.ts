@@ -1,6 +1,6 @@
 /** The arguments of `run()`, with their checks. */
-import { FUNCTION, checkArgument, checkOptions } from '../../base/arguments.ts';
-import type { OptionsOf } from '../../base/arguments.ts';
+import { checkArgument, checkOptions } from '../../base/arguments.ts';
+import type { Kind, OptionsOf } from '../../base/arguments.ts';
 import { CONCURRENCY } from '../queue/queueOptions.ts';
 import type { ConsumedRecord } from './consumedBatch.ts';
 
@@ -21,6 +21,14 @@ const OPTIONS: OptionsOf<RunOptions> = {
   kinds: { concurrency: CONCURRENCY },
 };
 
+/** A call would not run a generator's body, so its records would be committed unhandled. */
+const HANDLER: Kind = {
+  wanted: 'a function that is not a generator',
+  accepts: (value) =>
+    typeof value === 'function' &&
+    !Object.prototype.toString.call(value).endsWith('GeneratorFunction]'),
+};
+
 export interface RunSettings {
   readonly handler: RecordHandler<unknown, unknown>;
   readonly concurrency: number;
@@ -31,7 +39,7 @@ export function runSettingsOf<Value, Key>(
   handler: RecordHandler<Value, Key>,
   options: RunOptions,
 ): RunSettings {
-  checkArgument('The handler of run()', handler, FUNCTION);
+  checkArgument('The handler of run()', handler, HANDLER);
   const { concurrency = 1 } = checkOptions(OPTIONS, options);
   return { handler: handler as RunSettings['handler'], concurrency };
 }
