@@ -57,7 +57,7 @@ export function frameBytesOf({ maxRecordBytes: limit }: DescribedConfigs): numbe
   return Number(limit.effective ?? limit.value) + REQUEST_OVERHEAD_BYTES;
 }
 
-/** Stops a reader's handler or loop, and waits for it. @returns null if there is nothing to await. */
+/** Stops a reader's handler or loop, and waits for it. @returns null if nothing is running. */
 function drain(reader: Reader): Promise<void> | null {
   if (reader instanceof Subscription) return Subscription.drain(reader);
   return reader instanceof Consumer ? Consumer.drain(reader) : null;
@@ -242,9 +242,9 @@ export class Client {
   }
 
   /**
-   * Waits for handlers, for the current record of each subscription and for transactions. Then flushes
-   * the producers, commits the records that are done, and closes the connections. If any record
-   * failed, no offsets are committed. A subscription's loop must not await it.
+   * Waits for handlers, for the current record of each subscription and for transactions. Then
+   * flushes the producers, commits the records that are done, and closes the connections. If any
+   * record failed, no offsets are committed. A subscription's loop must not await it.
    * @throws {WalrusError} Why records were not stored (`details.failedRecords` is their number), or
    *   offsets not committed.
    */

@@ -372,7 +372,7 @@ function lineSender(
   };
 }
 
-/** Without a mark at the start of its file, as after PowerShell's `>>`, UTF-16 was not converted. */
+/** UTF-16 is not converted without a mark at the file's start, as after PowerShell's `>>`. */
 function checkNotUtf16({ bytes, start, length }: RecordCutter): void {
   if (!mayBeUtf16(bytes, start)) return;
   const encoding = encodingOf(bytes.subarray(start, start + length));

@@ -158,9 +158,9 @@ export class Consumer<Value = Buffer, Key = Buffer> {
   }
 
   /**
-   * Calls a handler for each record, until `until`, `stop` or `close`. Records with the same key run one
-   * at a time and in order. If the handler throws, its record is retried with a backoff, without a
-   * limit. Commits cover only the records before the first unfinished one.
+   * Calls a handler for each record, until `until`, `stop` or `close`. Records with the same key
+   * run one at a time and in order. If the handler throws, its record is retried with a backoff,
+   * without a limit. Commits cover only the records before the first unfinished one.
    * @throws {WalrusError} As `batches`; MALFORMED if a deserializer throws.
    */
   async run(handler: RecordHandler<Value, Key>, options: RunOptions = {}): Promise<void> {
@@ -370,7 +370,7 @@ export class Consumer<Value = Buffer, Key = Buffer> {
     }
   }
 
-  /** Without a commit, the next run would evaluate `from` again, and skip the records in between. */
+  /** Without a commit, the next run would evaluate `from` again, and skip what came since. */
   async #findStarts(partitionCount: number): Promise<void> {
     const { topic, from, autoCommit } = this.#options;
     if (from.type === 'offset') return;

@@ -110,7 +110,7 @@ export class GroupStarts {
     await this.#pool.call(APIS.CommitPositions, request, { timeoutMs, retry });
   }
 
-  /** A node of 0.10.0 does not know `isGroupStart`. Each member then commits only its own starts. */
+  /** A node of 0.10.0 does not know `isGroupStart`. Each member then commits its own starts. */
   #isRejectedByOldNode(error: unknown): boolean {
     return (
       this.#settings.isMember && isWalrusError(error) && error.details['problem'] === 'NOT_EMPTY'

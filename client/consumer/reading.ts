@@ -260,7 +260,7 @@ export class Reading {
     return (this.#run ?? this.loops).isBusyWith(cursor);
   }
 
-  /** Waits, for a limited time, until the program has finished its records of revoked partitions. */
+  /** Waits a limited time for the program to finish its records of revoked partitions. */
   async untilFinished(cursors: readonly Cursor[]): Promise<void> {
     if (this.#run !== null) await this.#run.untilWrappedUp(cursors, HAND_OVER_MS_MAX);
     else await this.loops.untilTurn(HAND_OVER_MS_MAX);

@@ -7,9 +7,10 @@ import { WalrusError } from '../../base/errors.ts';
 import type { ClientWorld } from '../world.ts';
 
 /**
- * Behind a generator that filters, only the request after a record that has passed shows the stream.
- * But a check costs about 15 µs, far more than a record. So a loop starts with this many checks,
- * and earns more over time: all requests of a slow loop are checked, and a sample of a fast one's.
+ * Behind a generator that filters, only the request after a record that has passed shows the
+ * stream. But a check costs about 15 µs, far more than a record. So a loop starts with this many
+ * checks, and earns more over time: all requests of a slow loop are checked, and a sample of a fast
+ * one's.
  */
 const CHECK_COUNT_MAX = 1000;
 const CHECKS_PER_MS = 1;

@@ -8,7 +8,10 @@ import { readUserTextSync } from './userText.ts';
 const TOKEN_COUNT_MAX = 4;
 /** 128 bits in hex digits. A title, or the rest of a wrapped line, is shorter. */
 const TOKEN_LENGTH_MIN = 32;
-/** Fewer make a rule under a title, or a placeholder. Of 32 random hex digits, 1 in 10^12 has fewer. */
+/**
+ * Fewer make a rule under a title, or a placeholder. Of all tokens of 32 random hex digits, 1 in
+ * 10^12 has fewer.
+ */
 const DISTINCT_CHARACTERS_MIN = 6;
 
 /**
@@ -27,7 +30,8 @@ export function adminTokenHeader(env = process.env): Readonly<Record<string, str
 
 /**
  * Reads a file with one token on each line. Nodes accept all of them, and clients send the first.
- * A line that starts with `#` is a comment. Any other line that is no secret makes the file unusable.
+ * A line that starts with `#` is a comment. Any other line that is no secret makes the file
+ * unusable.
  * @throws {WalrusError} INVALID_CONFIG
  */
 export function readAdminTokens(file: string): readonly [string, ...string[]] {

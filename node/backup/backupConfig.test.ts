@@ -75,7 +75,7 @@ test('a topic from a backup below level 10 stays opted out', async () => {
   expect(topicConfigsOf(world.metadata, topic)).not.toHaveProperty(['backup.enable']);
   await world.deleteTopic(topic);
   raise.mockRestore();
-  await world.until(() => world.metadata.featureLevel === 10);
+  await world.until(() => world.metadata.featureLevel >= 10);
   const { name } = await restore(world, { topic });
   expect(topicConfigsOf(world.metadata, name)['backup.enable']).toBe('false');
 });

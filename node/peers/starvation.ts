@@ -28,7 +28,7 @@ export const GRACE_MS_MAX = 5000;
 const REQUEST_MS_MAX = 2 * GRACE_MS_MAX;
 /** How much longer it shows that its sender was starved: as long as lost time counts in all. */
 const REMEMBERED_MS = WINDOW_MS - REQUEST_MS_MAX;
-/** A request is repeated at most this often, unless it has grown: a starved node has no CPU to spare. */
+/** Unless it has grown, a request is repeated at most this often, to spare a starved node's CPU. */
 const REPEAT_MS = 1000;
 const WARNING_INTERVAL_MS = 600_000;
 

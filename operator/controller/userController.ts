@@ -16,7 +16,7 @@ export class UserController extends DeclaredObjects<WalrusUser> {
 
   /**
    * Everything that writes belongs to this term.
-   * @param clusterKeys - Of all clusters: a team's grant or object may have gone while no operator ran.
+   * @param clusterKeys - Of all clusters: a team's grant or object may have gone unobserved.
    */
   lead(term: UserTerm, clusterKeys: Iterable<string>): void {
     const { api, clock, logger } = this.options;

@@ -86,7 +86,7 @@ export class UserReconciler {
     await this.#finalizers.release((await this.#sort(users, place)).released);
   }
 
-  /** Notes the retained users of teams, who would otherwise lose their access with their objects. */
+  /** Notes the retained users of teams, who would otherwise lose access with their objects. */
   async #sort(users: readonly WalrusUser[], place: Place): Promise<SortedObjects<WalrusUser>> {
     const sorted = await this.#finalizers.sort(users, place);
     if (sorted.isTornDown && place.cluster !== null && sorted.released.some(isOfTeam)) {

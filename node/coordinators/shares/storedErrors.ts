@@ -79,7 +79,7 @@ class Masker {
     return shortened(error);
   }
 
-  /** The key, the value and the headers, among their lengths; null if they cannot be read in time. */
+  /** The key, the value and the headers, among their lengths; null if the read takes too long. */
   async #textAt(offset: number): Promise<string | null> {
     if (this.#turnBytes >= TURN_BYTES) {
       this.#turnBytes = 0;

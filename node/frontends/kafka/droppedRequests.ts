@@ -1,4 +1,4 @@
-/** Finds the batches with `acks=0` in the requests that a connection drops before it serves them. */
+/** Finds the batches with `acks=0` in the requests that a connection drops unserved. */
 import { WalrusError } from '../../../base/errors.ts';
 import type { RequestOf } from '../../../protocol/kafka/api.ts';
 import type { produce as api } from '../../../protocol/kafka/messages/produce.ts';

@@ -1,9 +1,9 @@
 /**
  * An API server in memory, as far as the operator can tell it from a real one: resource versions
  * and conflicts, generations, server-side apply with owners of fields, merge patches, the status
- * and scale subresources, preconditions of deletions, finalizers, evictions, owners whose children go with
- * them, lists in pages, watches with bookmarks that expire. What Kubernetes' controllers and
- * kubelets do with the objects is the business of whoever uses it (`put`, `remove`).
+ * and scale subresources, preconditions of deletions, finalizers, evictions, owners whose children
+ * go with them, lists in pages, watches with bookmarks that expire. What Kubernetes' controllers
+ * and kubelets do with the objects is the business of whoever uses it (`put`, `remove`).
  */
 import { isDeepStrictEqual } from 'node:util';
 import { KubeError } from '../api.ts';
