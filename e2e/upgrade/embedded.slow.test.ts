@@ -12,7 +12,7 @@ const COUNT = 3000;
 const FREED_MS_MAX = 15_000;
 const POLL_MS = 100;
 const WRITER = `
-import { openStore } from './node/io/embedded.ts';
+const { openStore } = await import(process.argv[1]);
 const store = await openStore({ directory: 'data' });
 for (let i = 0; i < ${COUNT}; i += 1) store.topic('grün').push(Buffer.from(String(i).padEnd(1000)), 1);
 store.topic('empty');
@@ -32,8 +32,10 @@ for (const version of testedReleases()) {
   testOfHistory(`a store of ${version} opens whole, and can be trimmed`, async () => {
     const cwd = path.join(root, version);
     unpack(commit, cwd, ['base', 'protocol', 'client', 'node', 'package.json']);
-    const write = () =>
-      spawnSync(process.execPath, ['--input-type=module', '-e', WRITER], { cwd, encoding: 'utf8' });
+    const hasFolder = releasedLevel(version) >= releasedLevel('0.10.0');
+    const entry = hasFolder ? './node/io/embedded/index.ts' : './node/io/embedded.ts';
+    const args = ['--input-type=module', '-e', WRITER, entry];
+    const write = () => spawnSync(process.execPath, args, { cwd, encoding: 'utf8' });
     expect(write()).toMatchObject({ signal: 'SIGKILL' });
 
     const store = await openStore({ directory: path.join(cwd, 'data') });

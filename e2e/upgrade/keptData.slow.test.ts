@@ -161,6 +161,9 @@ for (const version of testedReleases()) {
       const application = await loadApplication(version, path.join(directory, 'application'));
       const settings = ['--max-segment-age', '1s', '--shutdown-timeout', '5s'];
       if (hasObjectStore(version)) settings.push('--object-store', path.join(directory, 'bucket'));
+      // Since that release, nodes reject new ACLs while access control is off.
+      if (releasedLevel(version) >= releasedLevel('0.10.0'))
+        settings.push('--access-control', 'log');
       const cluster = await Cluster.start({ nodesCount: 1, directory, command, settings });
       try {
         await upgrade(cluster, version, application);

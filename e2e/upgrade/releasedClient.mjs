@@ -17,7 +17,7 @@ for await (const { value } of consumer) {
   if (values.push(String(value)) === 2) break;
 }
 
-await admin.alterTopic(topic, { settings: { retentionBytes: 2 ** 30 } });
+await admin.alterTopic(topic, { configs: { retentionBytes: 2 ** 30 } });
 const offsets = {};
 const groups = await admin.listGroups();
 for (const group of groups) {
@@ -28,8 +28,9 @@ await admin.describeCluster();
 await admin.describeNodes();
 await admin.describeDefaults();
 const topics = (await admin.listTopics()).map(({ name }) => name).sort();
-const { settings } = await admin.describeTopic(topic);
+await admin.describeTopic(topic);
+const configs = await admin.describeTopicConfigs(topic);
 console.log(
-  JSON.stringify({ values, groups, offsets, topics, settings, users: await admin.listUsers() }),
+  JSON.stringify({ values, groups, offsets, topics, configs, users: await admin.listUsers() }),
 );
 await client.close();

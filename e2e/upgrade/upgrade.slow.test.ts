@@ -182,7 +182,7 @@ async function upgradeWithKafka(released: Released, level: number): Promise<void
     groups: [NEW_GROUP, 'busy', 'idle', 'library', 'reset'],
     offsets: { idle: [1], library: [2] },
     topics: [TOPIC, KAFKA_TOPIC, NEW_TOPIC, ...Object.keys(applications)].sort(),
-    settings: { retentionMs: { value: 86_400_000 } },
+    configs: { retentionMs: { value: 86_400_000 } },
     users: ['ann', 'bob'],
   });
 }
