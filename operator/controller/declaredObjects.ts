@@ -82,7 +82,7 @@ export abstract class DeclaredObjects<T extends Declared> {
       ...watched,
       isOptional: true,
       onChange: (object, before) => {
-        if (before === undefined || !isOwnStatus(object, before)) {
+        if (before === undefined || !isOwnWrite(object, before)) {
           this.add(clusterKeyOf(object as unknown as T));
         }
       },
@@ -185,14 +185,18 @@ export abstract class DeclaredObjects<T extends Declared> {
   }
 }
 
-/** Only the status has changed, which the operator has written itself. */
-function isOwnStatus(object: Stored, before: Stored): boolean {
+/** Only the status has changed, or a finalizer was added: what the operator writes itself. */
+function isOwnWrite(object: Stored, before: Stored): boolean {
   const identify = ({ metadata }: Stored): unknown => [
     metadata.uid,
     metadata['generation'],
     metadata['annotations'],
     metadata['deletionTimestamp'],
-    metadata['finalizers'],
   ];
-  return isDeepStrictEqual(identify(object), identify(before));
+  const finalizersOf = ({ metadata }: Stored): ReadonlySet<string> =>
+    new Set(metadata['finalizers'] as readonly string[] | undefined);
+  return (
+    isDeepStrictEqual(identify(object), identify(before)) &&
+    finalizersOf(object).isSupersetOf(finalizersOf(before))
+  );
 }

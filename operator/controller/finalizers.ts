@@ -58,6 +58,8 @@ export class Finalizers {
   readonly #options: FinalizersOptions;
   /** The watch still has them until it catches up. */
   readonly #released = new WeakSet<Finalizable>();
+  /** The deleted objects for which a pass has waited out the discovery lag. */
+  readonly #awaited = new WeakSet<Finalizable>();
 
   constructor(options: FinalizersOptions) {
     this.#options = options;
@@ -84,7 +86,8 @@ export class Finalizers {
     const deleted = held.filter(({ metadata }) => metadata.deletionTimestamp !== undefined);
     const leaving = deleted.filter(saysDelete);
     if (leaving[0] === undefined) return { ...none, released: deleted };
-    await sleep(clock, DISCOVERY_LAG_MS);
+    if (!leaving.every((each) => this.#awaited.has(each))) await sleep(clock, DISCOVERY_LAG_MS);
+    for (const each of leaving) this.#awaited.add(each);
     if (await isTornDown(api, cluster, leaving[0].kind))
       return { ...none, released: deleted, isTornDown: true };
     return { ...none, leaving, released: deleted.filter((each) => !saysDelete(each)) };

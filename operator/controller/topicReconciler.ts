@@ -62,6 +62,8 @@ export interface ClusterTopics extends Place {
 interface Sorted extends ClusterTopics {
   /** Deleted objects, whose topics are to be deleted as well. They are not in `topics`. */
   readonly leaving: readonly WalrusTopic[];
+  /** When the pass began. */
+  readonly startMs: number;
 }
 
 interface Reached extends Sorted {
@@ -99,9 +101,10 @@ export class TopicReconciler {
    * @throws {KubeError}, {Deposed}
    */
   async reconcile(given: ClusterTopics): Promise<number | null> {
+    const startMs = this.#options.clock.monotonicMs();
     const { staying, leaving, released } = await this.#finalizers.sort(given.topics, given);
     if (released.length > 0 && (await this.#finalizers.release(released))) return 0;
-    const delayMs = await this.#reconcile({ ...given, topics: staying, leaving });
+    const delayMs = await this.#reconcile({ ...given, topics: staying, leaving, startMs });
     return leaving.length + released.length > 0 ? Math.min(delayMs ?? RETRY_MS, RETRY_MS) : delayMs;
   }
 
@@ -241,9 +244,8 @@ export class TopicReconciler {
     isDeleted: (topic: WalrusTopic) => boolean,
   ): Promise<number> {
     const { clock } = this.#options;
-    const startMs = clock.monotonicMs();
-    for (const topic of given.leaving) {
-      if (clock.monotonicMs() - startMs >= YIELD_MS) return 0;
+    for (const [index, topic] of given.leaving.entries()) {
+      if (index > 0 && clock.monotonicMs() - given.startMs >= YIELD_MS) return 0;
       await this.#keeper.delete(given, topic, existing, isDeleted(topic));
       await this.#finalizers.release([topic]);
     }
