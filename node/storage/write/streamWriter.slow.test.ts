@@ -137,7 +137,7 @@ test.each(['before', 'during'])(
     streaming.untilDirect();
     const { address } = world.log(1).record.blocks.at(-1)!;
     const finishLoads = (): Promise<void> => {
-      world.clock.advance(2);
+      world.clock.advance(world.disk.faults.readMs.max + 2);
       return setImmediate();
     };
     deviceReads.readAhead([{ address, end: address + CHUNK_BYTES }]);
