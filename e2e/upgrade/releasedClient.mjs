@@ -21,12 +21,12 @@ await admin.alterTopic(topic, { configs: { retentionBytes: 2 ** 30 } });
 const offsets = {};
 const groups = await admin.listGroups();
 for (const group of groups) {
-  offsets[group] = (await admin.describeGroup(group)).map(({ offset }) => offset);
-  await admin.groupStatus(group);
+  offsets[group] = (await admin.listGroupOffsets(group)).map(({ offset }) => offset);
+  await admin.describeConsumerGroup(group);
 }
 await admin.describeCluster();
 await admin.describeNodes();
-await admin.describeDefaults();
+await admin.describeDefaultConfigs();
 const topics = (await admin.listTopics()).map(({ name }) => name).sort();
 await admin.describeTopic(topic);
 const configs = await admin.describeTopicConfigs(topic);
