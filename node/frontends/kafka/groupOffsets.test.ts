@@ -35,7 +35,9 @@ test('a negative offset is returned to Kafka clients, and is absent for our libr
     expect(await stage.committed()).toMatchObject({ ...committed, metadata });
   }
   const fetched = await stage.wait(stage.binary().call(APIS.FetchPositions, { group: 'g' }));
-  expect(fetched.offsets).toEqual([{ topic: 't', partition: 0, offset: undefined }]);
+  expect(fetched.offsets).toEqual([
+    { topic: 't', partition: 0, offset: undefined, firstPartitionCount: 2 },
+  ]);
   const described = await stage.wait(stage.binary().call(APIS.DescribeGroup, { group: 'g' }));
   expect(described.offsets).toEqual([]);
 });

@@ -117,7 +117,7 @@ test('members share the partitions, and commit what all protocols see', async ()
 
   const there = { topic: 't', partition: 0, offset: 7 };
   const { offsets: positions } = await wait(binary().call(APIS.FetchPositions, { group: 'g' }));
-  expect(positions).toEqual([{ ...there, topicId: 1 }]);
+  expect(positions).toEqual([{ ...there, topicId: 1, firstPartitionCount: 2 }]);
   const anywhere = kafka((id % 3) + 1);
   const topics = [{ name: 't', partitionIndexes: [0, 1] }];
   const fetched = await wait(anywhere.call(OffsetFetch, 9, { groups: [{ ...GROUP, topics }] }));
