@@ -392,9 +392,9 @@ describe('a standalone consumer', () => {
   scenario('checks its arguments', async (client) => {
     const consumer = await client.consumer({ topic: await topicOf(client, ['']) });
     await expect(consumer.run({} as never)).rejects.toThrow('The handler of run()');
-    const generator = async function* (record: ConsumedRecord): AsyncGenerator {
+    async function* generator(record: ConsumedRecord): AsyncGenerator {
       yield await Promise.resolve(record);
-    };
+    }
     await expect(consumer.run(generator)).rejects.toThrow('not a generator');
     await expect(consumer.run(String, { concurrency: 0 })).rejects.toThrow('concurrency');
   });
