@@ -6,8 +6,6 @@ import os from 'node:os';
 import path from 'node:path';
 import process from 'node:process';
 import { messageOf } from '../base/errors.ts';
-import { SILENT } from '../base/system/log.ts';
-import { installNativeCrc32c } from '../node/io/process/nativeCrc32c.ts';
 import { writeBacklog } from './backlogTable.ts';
 import { writeContests } from './contestTable.ts';
 import { runServices } from './everyday/everyday.ts';
@@ -168,7 +166,6 @@ async function main(argv: readonly string[]): Promise<void> {
     process.exitCode = 2;
     return;
   }
-  await installNativeCrc32c(SILENT);
   const named = ITEMS.filter(({ name }) => isMeant(name, only));
   await run(options, only.length === 0 ? EMBEDDED_ITEMS : named);
 }

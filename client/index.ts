@@ -6,7 +6,7 @@ import { failureOfText } from '../protocol/text.ts';
 import { Client } from './client.ts';
 import { CREDENTIALS, checkAddress, credentialsOf, settingsOf } from './clientOptions.ts';
 import type { ClientOptions, SecretClientOptions } from './clientOptions.ts';
-import { systemWorld, useNativeCrc32c } from './io/system.ts';
+import { systemWorld } from './io/system.ts';
 import { withSecret } from './io/userSecret.ts';
 import { TextClient } from './textClient.ts';
 import type { TextReply } from './textClient.ts';
@@ -111,7 +111,6 @@ export type { StorageQuota } from '../base/cluster/storageQuotas.ts';
  * @throws {WalrusError} INVALID_CONFIG
  */
 export function connect(options: ClientOptions | SecretClientOptions): Promise<Client> {
-  useNativeCrc32c();
   // Invalid options reject the promise.
   return new Promise((resolve) => {
     const resolved = withSecret(options);

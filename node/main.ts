@@ -36,7 +36,6 @@ import type { Check, RunningHttpServer } from './io/http/httpServer.ts';
 import { watchEventLoop } from './io/metrics/eventLoopSampler.ts';
 import { PrometheusMetrics, addProcessMetrics } from './io/metrics/metrics.ts';
 import { nativeEncoders } from './io/threads/encoders.ts';
-import { installNativeCrc32c } from './io/process/nativeCrc32c.ts';
 import { peerSecretsOf } from './io/access/peerSecrets.ts';
 import { keepLoopsOptimized } from './io/process/v8Tuning.ts';
 import { RealClock, cpuMs } from './io/process/realClock.ts';
@@ -92,7 +91,6 @@ export async function runNode(settings: NodeSettings): Promise<RunningNode> {
     fields: { nodeId: settings.nodeId },
   });
   keepLoopsOptimized();
-  await installNativeCrc32c(logger);
   installZlib(zlib);
   installEncoders(nativeEncoders(logger));
   // Scoped, so that stopping the node cancels all its timers.

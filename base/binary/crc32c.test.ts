@@ -1,13 +1,16 @@
 import { describe, expect, test } from '@jest/globals';
-import { crc32c as native } from '@node-rs/crc32';
 import * as fc from 'fast-check';
 import { execFileSync } from 'node:child_process';
 import path from 'node:path';
 import process from 'node:process';
+import zlib from 'node:zlib';
 import { encodeUtf8 } from './bytes.ts';
 import { combineCrc32c, crc32c, crc32cOfPart, portableCrc32c } from './crc32c.ts';
 import { FOLDED_BYTES_MIN, foldForCrc } from './crcFolding.ts';
 import { SeededRandom } from '../system/random.ts';
+
+// @types/node lacks it.
+const native = Reflect.get(zlib, 'crc32c') as typeof crc32c;
 
 describe('portableCrc32c()', () => {
   test('gives the check value of RFC 3720', () => {
@@ -74,12 +77,17 @@ describe('crc32c() of long input', () => {
     expect(wrong).toEqual([]);
   });
 
-  test('is the same in a process without WebAssembly', () => {
-    const program = `const { crc32c } = require(process.argv[1]);
-      delete globalThis.WebAssembly;
+  test.each(['globalThis.WebAssembly', 'globalThis.process', 'require("node:zlib").crc32c'])(
+    'is the same in a runtime without %s',
+    (lacking) => {
+      const program = `const process = require('node:process');
+      require('node:module').stripTypeScriptTypes(''); // Its first use needs WebAssembly.
+      delete ${lacking};
+      const { crc32c } = require(process.argv[1]);
       process.stdout.write(String(crc32c(new Uint8Array(50_000).fill(7))));`;
-    const file = path.resolve('base/binary/crc32c.ts');
-    const printed = execFileSync(process.execPath, ['-e', program, file]);
-    expect(Number(printed)).toBe(native(new Uint8Array(50_000).fill(7)));
-  });
+      const file = path.resolve('base/binary/crc32c.ts');
+      const printed = execFileSync(process.execPath, ['--no-warnings', '-e', program, file]);
+      expect(Number(printed)).toBe(native(new Uint8Array(50_000).fill(7)));
+    },
+  );
 });

@@ -1,12 +1,12 @@
 /**
  * CRC-32C (Castagnoli), reflected, polynomial 0x1EDC6F41, as in RFC 3720 and Kafka's record
- * batches. Portable, eight bytes a step; node/io and client/io install the native one at start.
- * Long input is shortened first (crcFolding.ts).
+ * batches. Short input stays in JavaScript, eight bytes a step. The rest goes to Node's zlib, and
+ * long input is shortened first (crcFolding.ts).
  */
 import { FOLDED_BYTES_MIN, foldForCrc } from './crcFolding.ts';
 
 /** Continues a checksum (`seed`, 0 at the start) over bytes. */
-export type Crc32c = (bytes: Uint8Array, seed: number) => number;
+type Crc32c = (bytes: Uint8Array, seed: number) => number;
 
 const POLYNOMIAL = 0x82f63b78;
 const TABLES = makeTables();
@@ -105,14 +105,16 @@ export function combineCrc32c(first: number, second: number, secondLength: numbe
 }
 
 /** Up to this many bytes, the portable function is faster than a call out of JavaScript. */
-const PORTABLE_BYTES_MAX = 128;
+const PORTABLE_BYTES_MAX = 64;
 
-let implementation: Crc32c = portableCrc32c;
-
-/** Installs a faster implementation of the same function; called once at process start. */
-export function installCrc32c(native: Crc32c): void {
-  implementation = native;
+/** What this file uses of the runtime. A checksum is pure, but an import would exclude browsers. */
+interface Runtime {
+  readonly process?: { getBuiltinModule(name: 'node:zlib'): { readonly crc32c?: Crc32c } };
 }
+
+/** Browsers have no `process`, and the zlib of Bun and Deno has no CRC-32C. */
+const implementation =
+  (globalThis as Runtime).process?.getBuiltinModule('node:zlib').crc32c ?? portableCrc32c;
 
 /** The CRC-32C of `bytes`, as an unsigned 32-bit number; `seed` continues an earlier one. */
 export function crc32c(bytes: Uint8Array, seed = 0): number {

@@ -5,7 +5,6 @@ import * as zlib from 'node:zlib';
 import { WalrusError } from '../../base/errors.ts';
 import { parseAddress } from '../../base/net/address.ts';
 import type { Clock, Timer } from '../../base/system/clock.ts';
-import { installCrc32c } from '../../base/binary/crc32c.ts';
 import { HostAddresses } from '../../base/net/hostAddresses.ts';
 import type { Random } from '../../base/system/random.ts';
 import { installZlib } from '../../protocol/compression/decompress.ts';
@@ -15,7 +14,6 @@ import type { ClientWorld } from '../world.ts';
 import { CHANNEL_TRACER } from './channelTracer.ts';
 import { ClientTls } from './clientTls.ts';
 import { loadEncoder } from './encoders.ts';
-import { runtimeRequire } from './nativeModules.ts';
 import { isCalledByStream } from './streamCaller.ts';
 import { TcpConnection } from './tcpConnection.ts';
 
@@ -93,18 +91,4 @@ export function securedWorld(secure: Pick<ClientTls, 'to'> | null): ClientWorld 
       connect: (address, handlers) => new TcpConnection(address, handlers, { secure, hosts }),
     },
   };
-}
-
-/**
- * Uses the native CRC-32C if there is one. The portable one gives the same values, but more slowly.
- */
-export function useNativeCrc32c(): void {
-  try {
-    const { crc32c } = runtimeRequire()('@node-rs/crc32') as {
-      crc32c: Parameters<typeof installCrc32c>[0];
-    };
-    installCrc32c(crc32c);
-  } catch {
-    // No binary for this platform: the portable one stays in use.
-  }
 }

@@ -7,7 +7,6 @@ import os from 'node:os';
 import path from 'node:path';
 import process from 'node:process';
 import { messageOf } from '../../base/errors.ts';
-import { useNativeCrc32c } from '../../client/io/system.ts';
 import { WALRUS } from '../launcher/nodeProcess.ts';
 import { prepareSoak, runSoak, showSoak } from '../soak/soak.ts';
 import { Cluster } from '../launcher/cluster.ts';
@@ -112,7 +111,6 @@ function prepare({ extras, scenario }: ChaosOptions, directory: string): Means {
 }
 
 async function main(given: LocalOptions): Promise<boolean> {
-  useNativeCrc32c();
   const directory =
     given.dataDir ?? fs.mkdtempSync(path.join(os.tmpdir(), `walrus-chaos-${given.seed}-`));
   process.stderr.write(`chaos: seed ${given.seed}, data and logs in ${directory}\n`);

@@ -4,13 +4,12 @@
  * writers first, then the readers at the end.
  */
 import process from 'node:process';
-import { systemWorld, useNativeCrc32c } from '../../client/io/system.ts';
+import { systemWorld } from '../../client/io/system.ts';
 import { LoadClients } from './clients.ts';
 import type { ClientsPlan } from './clients.ts';
 import { acknowledgedLine, endLine, READY_LINE } from './podLines.ts';
 
 const plan = JSON.parse(process.argv[2] ?? '') as ClientsPlan;
-useNativeCrc32c();
 const clients = new LoadClients(systemWorld(), plan, (writer, acknowledgement) => {
   process.stdout.write(acknowledgedLine(writer, acknowledgement));
 });

@@ -3,7 +3,6 @@
  * this process and in a pod. In the end every topic is read through every node and compared with
  * what was acknowledged.
  */
-import { useNativeCrc32c } from '../../client/io/system.ts';
 import { pause } from '../../scripts/tools/wait.ts';
 import type { LocalCluster } from '../kube/cluster.ts';
 import { addressesIn } from '../kube/spec.ts';
@@ -105,7 +104,6 @@ export class VerifiedLoad {
    */
   static async start(options: LoadOptions, hosts = 3): Promise<VerifiedLoad> {
     const { cluster, namespace, name, image, title } = options;
-    useNativeCrc32c();
     const names = new PodNames(addressesIn(cluster.spec).controlPlane);
     const nodeHosts = Array.from({ length: hosts }, (_, index) => nodeHost(options, index + 1));
     await names.start(nodeHosts);

@@ -151,7 +151,7 @@ describe('the image in a pod', () => {
       console.log(JSON.stringify({
         uid: process.getuid(), pid1: fs.readFileSync('/proc/1/cmdline', 'utf8').split('\\0').slice(0, 3),
         root: refused('/x'), app: refused('/app/x'), tmp: refused('/tmp/x'), data: refused('/data/x'),
-        binding: fs.readdirSync('/app/node_modules/@node-rs').length,
+        binding: fs.readdirSync('/app/node_modules/@antoniomuso').length,
         sources: fs.readdirSync('/app', { recursive: true }).filter((f) => !f.includes('node_modules') && f.endsWith('.ts')),
       }));`;
     expect(JSON.parse(await exec('node', '-e', script))).toEqual({
@@ -161,7 +161,7 @@ describe('the image in a pod', () => {
       app: 'EROFS',
       tmp: 'EROFS',
       data: false,
-      binding: 2, // the package and the native part for this platform
+      binding: 1, // the native part of lz4-napi for this platform
       sources: [],
     });
   });

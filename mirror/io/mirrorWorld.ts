@@ -3,11 +3,10 @@ import { installEncoders } from '../../protocol/compression/recompress.ts';
 import type { TlsOptions } from '../../client/net/tlsOptions.ts';
 import type { ClientWorld } from '../../client/world.ts';
 import { loadEncoder } from '../../client/io/encoders.ts';
-import { systemWorld, useNativeCrc32c } from '../../client/io/system.ts';
+import { systemWorld } from '../../client/io/system.ts';
 
 /** @param tls - For the destination. */
 export function mirrorWorld(tls: TlsOptions | null): ClientWorld {
-  useNativeCrc32c();
   installEncoders((codec) => {
     try {
       return loadEncoder(codec);

@@ -5,9 +5,7 @@
 import { on } from 'node:events';
 import { parseArgs } from 'node:util';
 import { messageOf } from '../../base/errors.ts';
-import { SILENT } from '../../base/system/log.ts';
 import { plant } from '../../base/testing/plant.ts';
-import { installNativeCrc32c } from '../io/process/nativeCrc32c.ts';
 import { PLANTED_BUGS, bugNamed, isFoundBy } from './bugs/index.ts';
 import { FIND, Hunt, MEASURE } from './hunt.ts';
 import { distribute, takeShare } from './jobs.ts';
@@ -107,7 +105,6 @@ async function listScenarios(): Promise<ScenarioKind[]> {
 async function serve({ bug, trace }: Command): Promise<void> {
   // eslint-disable-next-line @typescript-eslint/no-unsafe-class-instance-assignment -- it inherits from EventEmitter, which its type does not say
   const messages = on(process, 'message', { close: ['disconnect'] });
-  await installNativeCrc32c(SILENT);
   const assertPlanted = plant(bug?.changes ?? []);
   const { runSeed } = await import('./run.ts');
   assertPlanted();

@@ -58,7 +58,7 @@ const testOnLinux = process.platform === 'linux' ? test : test.skip;
 testOnLinux('every package of the image has a license text', () => {
   const lock = JSON.parse(fs.readFileSync('package-lock.json', 'utf8')) as Lock;
   const folders = productionPackages(lock, thisMachine().platform);
-  expect(declaredLicenses(folders)).toContain('License file of @node-rs/crc32@');
+  expect(declaredLicenses(folders)).toContain('License file of snappy@');
 });
 
 test('a package with its licenses in its source gets those notices', () => {

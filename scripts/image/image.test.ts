@@ -135,12 +135,12 @@ const testOnLinux = process.platform === 'linux' ? test : test.skip;
 
 describe('productionPackages()', () => {
   const lock = JSON.parse(read('package-lock.json')) as Lock;
-  const native = (folder: string): boolean => folder.startsWith('node_modules/@node-rs/crc32-');
+  const native = (folder: string): boolean => folder.startsWith('node_modules/@napi-rs/snappy-');
 
   test.each([
-    ['x64', 'glibc', 'node_modules/@node-rs/crc32-linux-x64-gnu'],
-    ['x64', 'musl', 'node_modules/@node-rs/crc32-linux-x64-musl'],
-    ['arm64', 'glibc', 'node_modules/@node-rs/crc32-linux-arm64-gnu'],
+    ['x64', 'glibc', 'node_modules/@napi-rs/snappy-linux-x64-gnu'],
+    ['x64', 'musl', 'node_modules/@napi-rs/snappy-linux-x64-musl'],
+    ['arm64', 'glibc', 'node_modules/@napi-rs/snappy-linux-arm64-gnu'],
   ])('has the native part for %s with %s, and only that', (cpu, libc, folder) => {
     const packages = productionPackages(lock, { os: 'linux', cpu, libc });
     expect(packages.filter(native)).toEqual([folder]);

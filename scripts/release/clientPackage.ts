@@ -42,8 +42,8 @@ export const CLIENT: Library = {
   description: 'The TypeScript client of the Walrus streaming platform',
   readme: README,
   required: ['@exodus/bytes'],
-  // Without them checksums are slower, and snappy and lz4 can only be read.
-  optional: ['@node-rs/crc32', 'lz4-napi', 'snappy'],
+  // Without them snappy and lz4 can only be read.
+  optional: ['lz4-napi', 'snappy'],
   installedBytesMax: 12_000_000,
   program: PROGRAM,
 };

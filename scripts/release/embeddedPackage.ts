@@ -28,19 +28,18 @@ export const EMBEDDED: Library = {
   description: 'A durable log for Node.js, with cursors and retention',
   readme: README,
   required: [],
-  optional: ['@node-rs/crc32'],
+  optional: [],
   installedBytesMax: 10_000_000,
   program: PROGRAM,
 };
 
 /**
- * Runs the README's program on one store, with and without the optional dependency.
+ * Runs the README's program twice on one store.
  * @returns The installed size in bytes.
  */
 export async function verifyEmbedded(tarball: string, folder: string): Promise<number> {
-  const { user, sizeBytes, removeOptional } = await installLibrary(EMBEDDED, tarball, folder);
+  const { user, sizeBytes } = await installLibrary(EMBEDDED, tarball, folder);
   assert.equal(await user.run('node program.mjs'), '0 hello\n');
-  removeOptional();
   assert.equal(await user.run('node program.mjs'), '1 hello\n');
   return sizeBytes;
 }

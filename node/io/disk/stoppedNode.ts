@@ -4,7 +4,6 @@ import path from 'node:path';
 import * as zlib from 'node:zlib';
 import { ClockScope } from '../../../base/scheduling/clockScope.ts';
 import { WalrusError, isWalrusError } from '../../../base/errors.ts';
-import { SILENT } from '../../../base/system/log.ts';
 import { installZlib } from '../../../protocol/compression/decompress.ts';
 import { dumpBatches } from '../../rescue/dump.ts';
 import type { DumpOptions, DumpedBatch } from '../../rescue/dump.ts';
@@ -17,7 +16,6 @@ import { SUPERBLOCK_PATH } from '../../storage/identity/superblock.ts';
 import { diskError } from './diskErrors.ts';
 import { errnoOf } from '../process/errno.ts';
 import { lockForReading } from './fileLock.ts';
-import { installNativeCrc32c } from '../process/nativeCrc32c.ts';
 import { RealClock } from '../process/realClock.ts';
 import { RealDisk } from './realDisk.ts';
 import { RealRandom } from '../process/realRandom.ts';
@@ -87,7 +85,6 @@ async function withOverlay<T>(
   use: (world: RescueWorld) => Promise<T>,
 ): Promise<T> {
   checkFormatted(directory);
-  await installNativeCrc32c(SILENT);
   const disk = new OverlayDisk(new RealDisk(directory, { isReadOnly: true }));
   const clock = new ClockScope(new RealClock());
   try {

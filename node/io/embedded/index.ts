@@ -18,7 +18,6 @@ import { SILENT, type Logger } from '../../../base/system/log.ts';
 import { MIB } from '../../../base/units.ts';
 import { installZlib } from '../../../protocol/compression/decompress.ts';
 import { openBackupDisk, openReadOnlyDisk } from './embeddedDisks.ts';
-import { installNativeCrc32c } from '../process/nativeCrc32c.ts';
 import { RealClock } from '../process/realClock.ts';
 import { RealDisk } from '../disk/realDisk.ts';
 import { RealRandom } from '../process/realRandom.ts';
@@ -99,7 +98,6 @@ export async function openStore(options: OpenStoreOptions): Promise<EmbeddedStor
     readOnly = false,
     restore = false,
   } = checkOptions(OPTIONS, options);
-  await installNativeCrc32c(logger);
   installZlib(zlib);
   return openEmbedded({
     // A restore must not create a directory that would later pass for an empty store.

@@ -2,11 +2,8 @@ import { afterEach, describe, expect, jest, test } from '@jest/globals';
 import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
-import { crc32c, portableCrc32c } from '../../../base/binary/crc32c.ts';
-import { SILENT } from '../../../base/system/log.ts';
 import type { LogLevel } from '../../../base/system/log.ts';
 import { ConsoleLogger, lineWriter } from '../logs/consoleLogger.ts';
-import { installNativeCrc32c } from './nativeCrc32c.ts';
 import { RealClock } from './realClock.ts';
 import { RealRandom } from './realRandom.ts';
 
@@ -54,28 +51,6 @@ test('RealRandom draws different numbers over the whole range', () => {
   expect(new Set(drawn).size).toBeGreaterThan(1990);
   expect(Math.max(...drawn)).toBeGreaterThan(0.9 * 2 ** 32);
   expect(drawn.every((value) => Number.isInteger(value) && value >= 0)).toBe(true);
-});
-
-describe('installNativeCrc32c()', () => {
-  const bytes = new Uint8Array(1000).map((_, i) => i);
-
-  test('installs the native checksum', async () => {
-    expect(await installNativeCrc32c(SILENT)).toBe(true);
-    expect(crc32c(bytes, 7)).toBe(portableCrc32c(bytes, 7));
-  });
-
-  test('keeps the portable one with a warning when the native one is missing or wrong', async () => {
-    const lines: string[] = [];
-    const logger = { log: (level: LogLevel, message: string) => lines.push(`${level} ${message}`) };
-    const missing = () => Promise.reject(new Error('no binary for this platform'));
-    const wrong = () => Promise.resolve(() => 1);
-    for (const load of [missing, wrong])
-      expect(await installNativeCrc32c(logger, load)).toBe(false);
-    expect(lines).toEqual(
-      Array(2).fill('warn The native CRC-32C cannot be used; the portable one is slower'),
-    );
-    expect(crc32c(bytes)).toBe(portableCrc32c(bytes, 0));
-  });
 });
 
 describe('ConsoleLogger', () => {

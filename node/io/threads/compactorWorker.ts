@@ -10,7 +10,6 @@ import { installEncoders } from '../../../protocol/compression/recompress.ts';
 import { Compactor, invoke } from '../../compaction/compactor.ts';
 import type { WorkerCall, WorkerReply } from './compactorThread.ts';
 import { nativeEncoders } from './encoders.ts';
-import { installNativeCrc32c } from '../process/nativeCrc32c.ts';
 
 /** Clients get the CPU first, but cannot starve compaction. */
 const NICENESS = 5;
@@ -24,7 +23,6 @@ if (process.platform === 'linux') {
   }
 }
 // The main thread has logged what this platform lacks.
-await installNativeCrc32c(SILENT);
 installZlib(zlib);
 installEncoders(nativeEncoders(SILENT));
 

@@ -5,11 +5,9 @@ import { SILENT } from '../../../base/system/log.ts';
 import { installZlib } from '../../../protocol/compression/decompress.ts';
 import { installEncoders, recompress } from '../../../protocol/compression/recompress.ts';
 import { nativeEncoders } from './encoders.ts';
-import { installNativeCrc32c } from '../process/nativeCrc32c.ts';
 import type { RecompressorCall } from './recompressorThread.ts';
 
 // The main thread logs what this platform lacks.
-await installNativeCrc32c(SILENT);
 installZlib(zlib);
 installEncoders(nativeEncoders(SILENT));
 
