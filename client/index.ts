@@ -18,7 +18,7 @@ export type { ErrorCode } from '../base/errors.ts';
 export type { Acl as Acl } from '../base/access/access.ts';
 export type { Acks } from '../protocol/client/produce.ts';
 export type { GroupMember } from '../protocol/client/describeGroup.ts';
-export type { CommittedOffset, TopicPartition } from '../protocol/client/fetchPositions.ts';
+export type { TopicPartition } from '../protocol/client/fetchPositions.ts';
 export type { ConnectedClient, ConnectedClients } from '../protocol/client/listClients.ts';
 export type { ClientLoad, TopClients } from '../protocol/client/topClients.ts';
 export type { TopicConsumer } from '../protocol/client/listConsumers.ts';
@@ -43,7 +43,7 @@ export type {
 } from './consumer/consumedBatch.ts';
 export type { Consumer, OffsetCommit, PartitionPosition } from './consumer/consumer.ts';
 export type { ConsumerOptions, SkippedRecords } from './consumer/consumerOptions.ts';
-export type { OffsetReset } from './admin/offsetReset.ts';
+export type { CommittedOffset, OffsetReset } from './admin/offsetReset.ts';
 export type { ProducerCounts } from './producer/deliveries.ts';
 export type { Producer } from './producer/producer.ts';
 export type { StoredRecord } from './producer/recordAccumulator.ts';

@@ -58,7 +58,7 @@ VARIABLES
     log,
     \* segment -> length of the prefix that is durable on W disks
     durable,
-    \* segment -> committedOffset as items: the durable prefix that its leader came to know of
+    \* segment -> high watermark as items: the durable prefix that its leader came to know of
     known,
     \* segment -> F disks are fenced: nothing more becomes durable on W
     fenced,
@@ -212,7 +212,7 @@ SnapshotSource(s, chain) ==
     Max({0} \union {t \in 1..(s - 1) : chain[t].state = "SEALED" /\ chain[t].end > 0})
 
 \* How far the new leader reads that segment: to its sealed end. Not less, since what a recovery
-\* saved above the old leader's committedOffset is in the log; not more, since it is cut (S1).
+\* saved above the old leader's high watermark is in the log; not more, since it is cut (S1).
 RebuildLimit(t, sealedEnd) ==
     CASE Mutant = "RebuildToCommitted" -> known[t]
       [] Mutant = "RebuildFromTail"    -> Len(log[t])
@@ -290,7 +290,7 @@ Replicate(s) ==
     /\ UNCHANGED <<metadataVars, process, log, known, fenced, closes, ends, clientVars,
                    disk, counters>>
 
-\* The leader hears of it: committedOffset advances (W5). Frozen once it has proposed a close.
+\* The leader hears of it: high watermark advances (W5). Frozen once it has proposed a close.
 LearnCommitted(s) ==
     /\ process[s] \in {"serving", "lapsed"}
           \union (IF Mutant = "CommitWhileClosing" THEN {"closing"} ELSE {})
@@ -304,7 +304,7 @@ Acknowledge(record, offset) ==
     /\ acks' # acks
     /\ UNCHANGED <<metadataVars, segmentVars, sent, epochs, owner, disk, counters>>
 
-\* A committed record is acknowledged: by a leader that serves or closes, up to its committedOffset;
+\* A committed record is acknowledged: by a leader that serves or closes, up to its high watermark;
 \* by one that has read in the metadata where its segment ended, up to that end.
 AckCommitted(s, i) ==
     /\ \/ process[s] \in {"serving", "closing"} /\ i \in 2..known[s]
@@ -326,7 +326,7 @@ AckRepeated(s, p, e, q) ==
                  \/ x.offset < Chain[s].base + Records(known[s])
               /\ Acknowledge(Record(p, e, q), x.offset)
 
-\* The leader closes its segment: it freezes at its committedOffset and proposes that as the end.
+\* The leader closes its segment: it freezes at its high watermark and proposes that as the end.
 Close(s) ==
     /\ process[s] = "serving"
     /\ s = Last => HasSpare
@@ -642,7 +642,7 @@ LogStart(chain) ==
             /\ \A t \in 1..(s - 1) : chain[t].state = "DELETED"].base
 
 \* What a holder answers to a fetch, with the metadata that it has applied. A sealed segment is read
-\* up to its end, an unsealed one up to the committedOffset that rides on the appends. Bytes beyond
+\* up to its end, an unsealed one up to the high watermark that rides on the appends. Bytes beyond
 \* are on the disk, and legal (S1).
 Fetch(n, asked) ==
     LET chain  == ViewOf(n).chain

@@ -13,7 +13,7 @@ Reached ==
             \E e, g \in Epochs : e # g /\ recovery[e].phase = "copying"
                                        /\ recovery[g].phase = "copying"
       [] Witness = "SealedBeyondAcknowledged" ->
-            meta.state = "SEALED" /\ Len(meta.content) > CommittedOffset
+            meta.state = "SEALED" /\ Len(meta.content) > HighWatermark
       [] Witness = "BytesBeyondTheEnd" ->
             meta.state = "SEALED" /\ \E d \in meta.replicas : Len(log[d]) > Len(meta.content)
       [] Witness = "RolledBackDiskWaits" ->

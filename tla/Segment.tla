@@ -112,7 +112,7 @@ Holds(d, s) == StartsWith(log[d], s) /\ synced[d] >= Len(s)
 IsUp(d) == status[d] \in {"up", "retried"}
 IsServing(d) == status[d] \in {"up", "retried", "readonly"}
 
-CommittedOffset == Cardinality({p[1] : p \in acked})
+HighWatermark == Cardinality({p[1] : p \in acked})
 
 \* The superblock registers in order; the sum of all boots and disks that are down is the number
 \* of crashes.
@@ -259,7 +259,7 @@ LeaderProposesClose ==
     /\ "close" \in Features
     /\ leader.alive /\ ~leader.frozen /\ leader.proposed = {}
     /\ leader' = [leader EXCEPT !.frozen = TRUE,
-                                !.proposed = {Prefix(leader.log, CommittedOffset)}]
+                                !.proposed = {Prefix(leader.log, HighWatermark)}]
     /\ UNCHANGED <<metaVars, ackSent, recovery, diskVars, snapshot, ghostVars>>
 
 \* Raft applies a proposal, at once, late, or when its proposer is long dead.
@@ -555,7 +555,7 @@ DeletionConfirmed(d) ==
 \* replica that the seal names. A record with a wrong checksum is never served (D1).
 IsReadable(d, k) ==
     /\ IsServing(d) /\ k \in DOMAIN log[d] /\ log[d][k] # Bad
-    /\ \/ IsSentTo(d) /\ k <= CommittedOffset
+    /\ \/ IsSentTo(d) /\ k <= HighWatermark
        \/ /\ meta.state = "SEALED" /\ d \in meta.replicas
           /\ (k <= Len(meta.content) \/ Mutant = "ReadPastEnd")
        \/ Mutant = "ReadPastCommitted" /\ d \in Members

@@ -56,7 +56,7 @@ Agrees(s, field) ==
       [] field = "fenceSynced" -> fenceSynced'[s.disk] = s.fenceSynced
       [] field = "acknowledged" -> ackSent'[s.disk] = s.acknowledged
       [] field = "numbered" -> Len(leader'.log) = s.numbered
-      [] field = "committed" -> CommittedOffset' = s.committed
+      [] field = "committed" -> HighWatermark' = s.committed
       [] field = "proposed" -> {Len(content) : content \in leader'.proposed} = {s.proposed}
       [] field = "begun" -> meta'.epoch = s.begun
       [] field = "reported" ->
@@ -94,7 +94,7 @@ Candidates ==
              disk : Involved, epoch : 1..meta.epoch]
 
 State ==
-    [meta |-> meta, leader |-> leader, committed |-> CommittedOffset,
+    [meta |-> meta, leader |-> leader, committed |-> HighWatermark,
      recoveries |-> [e \in 1..meta.epoch |-> recovery[e]],
      disks |-> [d \in Involved |-> [status |-> status[d], tail |-> Len(log[d]), synced |-> synced[d],
                                     acknowledged |-> ackSent[d], fence |-> fence[d],

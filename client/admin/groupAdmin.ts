@@ -4,12 +4,11 @@ import { sleep } from '../../base/system/clock.ts';
 import { quoted } from '../../base/text/quoting.ts';
 import { APIS } from '../../protocol/client/apis.ts';
 import type { GroupMember, OffsetLag } from '../../protocol/client/describeGroup.ts';
-import type { CommittedOffset } from '../../protocol/client/fetchPositions.ts';
 import type { TopicConsumer } from '../../protocol/client/listConsumers.ts';
 import { SHARED_GROUP, checkGroupName, checkTopicName } from '../../protocol/topicName.ts';
 import { backOffMs } from '../world.ts';
 import { OffsetResetter } from './offsetReset.ts';
-import type { OffsetReset } from './offsetReset.ts';
+import type { CommittedOffset, OffsetReset } from './offsetReset.ts';
 import type { AdminRequests } from './adminRequests.ts';
 
 /** A group's committed offset and lag in one partition. Unknown values are omitted. */

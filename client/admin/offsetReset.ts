@@ -10,12 +10,19 @@ import type { OptionsOf } from '../../base/arguments.ts';
 import { WalrusError } from '../../base/errors.ts';
 import type { Offset } from '../../base/units.ts';
 import { APIS } from '../../protocol/client/apis.ts';
-import type { CommittedOffset } from '../../protocol/client/fetchPositions.ts';
 import type { OffsetPosition } from '../../protocol/client/listOffsets.ts';
 import { CommittedOffsets } from '../consumer/groupOffsets.ts';
 import type { ConnectionPool } from '../net/pool.ts';
 import { START_AT, startPosition } from '../consumer/startPosition.ts';
 import type { StartAt, StartPosition } from '../consumer/startPosition.ts';
+
+/** A group's offset in a partition. */
+export interface CommittedOffset {
+  readonly topic: string;
+  readonly partition: number;
+  /** The next record to read; undefined when the group has never committed one here. */
+  readonly offset: Offset | undefined;
+}
 
 /** Which committed offsets to reset, and to where. */
 export interface OffsetReset {

@@ -123,11 +123,11 @@ export class FetchPipeline {
     if (bytesOf(head) >= Math.min(quickBytes, this.#freeBytes())) return;
     const wanted: Wanted[] = [];
     let hasMore = false;
-    for (const [index, { nextOffset: offset, committedOffset }] of head.entries()) {
+    for (const [index, { nextOffset: offset, highWatermark }] of head.entries()) {
       const { read } = before[index] as Wanted;
       if (offset >= read.end || read.isOver) continue;
       wanted.push({ read, offset });
-      hasMore ||= offset < committedOffset;
+      hasMore ||= offset < highWatermark;
     }
     if (!hasMore) return;
     const early = this.#send(route, wanted);

@@ -14,7 +14,6 @@ import { isWalrusError } from '../../base/errors.ts';
 import { type GroupConfigName, parseGroupConfig } from '../../base/configs/groupConfigs.ts';
 import { quoted } from '../../base/text/quoting.ts';
 import { APIS } from '../../protocol/client/apis.ts';
-import type { CommittedOffset } from '../../protocol/client/fetchPositions.ts';
 import {
   type ConfigConflict,
   type FailedAction,
@@ -28,7 +27,7 @@ import {
 } from '../../protocol/client/queues.ts';
 import { checkGroupName } from '../../protocol/topicName.ts';
 import { type AdminRequests, explainVersion } from '../admin/adminRequests.ts';
-import { type OffsetReset, OffsetResetter } from '../admin/offsetReset.ts';
+import { type CommittedOffset, type OffsetReset, OffsetResetter } from '../admin/offsetReset.ts';
 import { TopicAdmin } from '../admin/topicAdmin.ts';
 import { MODE, type QueueConfigs, type QueueOptions } from './queueOptions.ts';
 import { type RecordPlace, checkPlace, requeue } from './requeue.ts';

@@ -88,7 +88,7 @@ export class FakeLog {
       at += bytes.length;
     }
     return {
-      committedOffset: this.endOffset,
+      highWatermark: this.endOffset,
       logStartOffset: this.startOffset,
       nextOffset: chosen.at(-1)?.nextOffset ?? offset,
       batches,

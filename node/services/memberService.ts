@@ -19,7 +19,7 @@ import type { Router } from '../log/router.ts';
 import type { Needs } from '../security/authorizer.ts';
 import { onGroup, onTopic, onTopics } from '../security/guard.ts';
 import type { Principal } from '../security/principal.ts';
-import type { CommittedOffset } from '../state/commands.ts';
+import type { OffsetToCommit } from '../state/commands.ts';
 import { maxOffsetMetadataAt } from '../state/limits.ts';
 import { Service } from './service.ts';
 
@@ -36,7 +36,7 @@ export interface ClassicMembership {
   /** Commits the offsets that are valid and in topics that the principal may read. */
   commit(
     claim: GenerationClaim,
-    offsets: readonly CommittedOffset[],
+    offsets: readonly OffsetToCommit[],
   ): Promise<readonly OffsetFailure[]>;
 }
 
@@ -106,7 +106,7 @@ export class MemberService extends Service {
 }
 
 /** Commits the offsets that are valid and in readable topics. @returns the outcome of each. */
-export async function commitValid<Offset extends CommittedOffset>(
+export async function commitValid<Offset extends OffsetToCommit>(
   {
     router,
     denialOf,
@@ -132,7 +132,7 @@ function toConsume(group: string, partitions: readonly { readonly topic: string 
   return [onGroup('Read', group), ...onTopics('Read', partitions)];
 }
 
-function whyInvalid({ offset, text }: CommittedOffset, lengthMax: number): OffsetFailure {
+function whyInvalid({ offset, text }: OffsetToCommit, lengthMax: number): OffsetFailure {
   if (!Number.isSafeInteger(offset)) return 'OFFSET_INVALID';
   return text.length > lengthMax ? 'METADATA_TOO_LARGE' : null;
 }

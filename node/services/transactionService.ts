@@ -10,7 +10,7 @@ import { asWalrusError } from '../log/append/appender.ts';
 import type { PartitionName } from '../log/router.ts';
 import { onCluster, onGroup, onTopic, onTopics, onTransactionalId } from '../security/guard.ts';
 import type { Principal, RequestName } from '../security/principal.ts';
-import type { CommittedOffset } from '../state/commands.ts';
+import type { OffsetToCommit } from '../state/commands.ts';
 import { checkProducer, isSame } from '../state/handlers/transactionContent.ts';
 import { hasPartition, transactionsOf } from '../state/transactions.ts';
 import type { Producer, TransactionPartition, TransactionalId } from '../state/transactions.ts';
@@ -164,7 +164,7 @@ export class TransactionService extends Service {
     principal: Principal,
     claim: TransactionClaim,
     consumer: { readonly group: string; readonly member: GenerationClaim | null },
-    offsets: readonly (CommittedOffset & { readonly offset: number })[],
+    offsets: readonly (OffsetToCommit & { readonly offset: number })[],
   ): Promise<readonly OffsetFailure[]> {
     const { transactions, router } = this.backend;
     this.#authorize(principal, 'TxnOffsetCommit', claim.transactionalId);

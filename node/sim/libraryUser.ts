@@ -12,7 +12,7 @@ import type { Random } from '../../base/system/random.ts';
 import { Client } from '../../client/client.ts';
 import type { Consumer } from '../../client/consumer/consumer.ts';
 import type { Producer } from '../../client/producer/producer.ts';
-import type { CommittedOffset } from '../../protocol/client/fetchPositions.ts';
+import type { CommittedOffset } from '../../client/admin/offsetReset.ts';
 import type { SimPartition } from './clientPort.ts';
 import { Violation } from './history.ts';
 import type { AppendOperation, History } from './history.ts';

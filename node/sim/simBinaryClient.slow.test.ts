@@ -559,8 +559,8 @@ describe('binary clients of a cluster', () => {
     const request = { maxWaitMs: 0, minBytes: 1, maxBytes: 100_000, partitions };
     const { results } = await at.wait(client.call(APIS.Fetch, request));
     expect(results).toHaveLength(1000);
-    expect(results[1]).toMatchObject({ nextOffset: 1, committedOffset: 1 });
-    expect(results[2]).toMatchObject({ nextOffset: 0, committedOffset: 1 });
+    expect(results[1]).toMatchObject({ nextOffset: 1, highWatermark: 1 });
+    expect(results[2]).toMatchObject({ nextOffset: 0, highWatermark: 1 });
     expect(reads.mock.calls.length).toBe(2);
   });
 

@@ -455,10 +455,10 @@ export interface CoordinatorOffset extends Omit<OffsetChange, 'offset'> {
 }
 
 export interface OffsetsCommit extends Omit<CoordinatorCommit, 'offsets'> {
-  readonly offsets: readonly CommittedOffset[];
+  readonly offsets: readonly OffsetToCommit[];
 }
 
-export interface CommittedOffset extends Omit<CoordinatorOffset, 'offset'> {
+export interface OffsetToCommit extends Omit<CoordinatorOffset, 'offset'> {
   /** May be negative. null: the offset is deleted. */
   readonly offset: number | null;
   /** -1 for none. */

@@ -236,7 +236,7 @@ const SAMPLES: Record<ApiName, readonly [fc.Arbitrary<object>, fc.Arbitrary<obje
         fc.oneof(
           failure,
           fc.record({
-            committedOffset: anOffset,
+            highWatermark: anOffset,
             logStartOffset: anOffset,
             nextOffset: anOffset,
             batches: bytes,
@@ -659,7 +659,7 @@ describe('frames', () => {
     const decoded = decodeRequest(frame, decodeRequestHeader(frame));
     expect(decoded.name === 'Produce' && decoded.request.batches.buffer).toBe(frame.buffer);
     const result = {
-      committedOffset: offset(1),
+      highWatermark: offset(1),
       logStartOffset: offset(0),
       nextOffset: offset(1),
       batches,

@@ -3,7 +3,7 @@
  *
  * Request: u32 maxWaitMs, u32 minBytes, u32 maxBytes, list partitions (text topic, u32 partition,
  * u64 offset). Response: list results, in the order of the request:
- *   u16 error number; when 0: u64 committedOffset, u64 logStartOffset, u64 nextOffset, u32
+ *   u16 error number; when 0: u64 highWatermark, u64 logStartOffset, u64 nextOffset, u32
  *   batchesBytes; else a failure (failure.ts); then, from version 2, list topicIds (u64); then
  *   the batches of all results, one after the other.
  *
@@ -36,7 +36,7 @@ export interface FetchRequest {
 }
 
 export interface FetchedPartition {
-  readonly committedOffset: Offset;
+  readonly highWatermark: Offset;
   /** Within a node: the last stable offset, if it may be lower. */
   readonly stableOffset?: Offset;
   readonly logStartOffset: Offset;
@@ -61,7 +61,7 @@ function writeResult(writer: BodyWriter, result: FetchResult): void {
     writeFailure(writer, result);
     return;
   }
-  writer.u16(NO_ERROR).u64(result.committedOffset).u64(result.logStartOffset);
+  writer.u16(NO_ERROR).u64(result.highWatermark).u64(result.logStartOffset);
   writer.u64(result.nextOffset).u32(result.batches.length);
   writer.appendTail(result.batches);
 }
@@ -102,7 +102,7 @@ function readResultHead(reader: ByteReader): ResultHead {
 
 function readPartitionHead(reader: ByteReader): PartitionHead {
   return {
-    committedOffset: readOffset(reader),
+    highWatermark: readOffset(reader),
     logStartOffset: readOffset(reader),
     nextOffset: readOffset(reader),
     length: reader.u32(),
@@ -126,7 +126,7 @@ export const fetch: Api<FetchRequest, FetchResponse> = {
       'u32 maxWaitMs, u32 minBytes, u32 maxBytes, list partitions (text topic, u32 partition, u64 offset), ' +
       'bool readsUncommitted',
     response:
-      'list results (u16 errorNumber; when 0: u64 committedOffset, u64 logStartOffset, u64 nextOffset, ' +
+      'list results (u16 errorNumber; when 0: u64 highWatermark, u64 logStartOffset, u64 nextOffset, ' +
       'u32 batchesBytes; else a failure), list topicIds (u64; since version 2), then the batches of all results',
   },
   writeRequest(writer, request, version) {

@@ -26,8 +26,6 @@ const FETCHED_OFFSET = struct({
   firstPartitionCount: added(3, u32),
 });
 export type FetchedOffset = ValueOf<typeof FETCHED_OFFSET>;
-/** A group's offset in a partition, as the library's admin calls return it. */
-export type CommittedOffset = Omit<FetchedOffset, 'topicId' | 'firstPartitionCount'>;
 
 const RESPONSE = struct({
   /** The epoch of the offsets, for `unchangedSince` of a commit. */

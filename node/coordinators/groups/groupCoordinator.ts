@@ -15,7 +15,7 @@ import type { LogIndex, NodeId } from '../../../base/units.ts';
 import type { PartitionName } from '../../log/router.ts';
 import { NOTICE_MS } from '../../segments/lead/drain.ts';
 import type { MetadataChange } from '../../state/change.ts';
-import type { CommittedOffset, OffsetsCommit } from '../../state/commands.ts';
+import type { OffsetToCommit, OffsetsCommit } from '../../state/commands.ts';
 import type { Metadata } from '../../state/types.ts';
 import { AssignedGroup, memberHeartbeat } from './assigned/assignedGroup.ts';
 import { type HeartbeatResult, MEMBER_EPOCH, type MemberHeartbeat } from './assigned/member.ts';
@@ -231,7 +231,7 @@ export class GroupCoordinator {
   async commit(
     name: string,
     claim: GenerationClaim | null,
-    offsets: readonly CommittedOffset[],
+    offsets: readonly OffsetToCommit[],
   ): Promise<GroupProblem | null> {
     return await this.#untilConfirmed(name, () => this.#commitOnce(name, claim, offsets));
   }
@@ -282,7 +282,7 @@ export class GroupCoordinator {
   async #commitOnce(
     name: string,
     claim: GenerationClaim | null,
-    offsets: readonly CommittedOffset[],
+    offsets: readonly OffsetToCommit[],
   ): Promise<GroupProblem | null> {
     let problem = this.#commitProblem(name, claim, offsets);
     if (problem !== null) return problem;
@@ -301,7 +301,7 @@ export class GroupCoordinator {
   }
 
   /** A late or duplicate commit cannot overwrite a newer one. */
-  #commitOf(group: string, offsets: readonly CommittedOffset[]): OffsetsCommit {
+  #commitOf(group: string, offsets: readonly OffsetToCommit[]): OffsetsCommit {
     const { lastApplied: unchangedSince } = this.#metadata;
     return { group, epoch: this.#epochOf(group), unchangedSince, offsets };
   }

@@ -91,9 +91,9 @@ export class ShareReads {
   /** @throws {WalrusError} The failure of the read. */
   read(name: PartitionName, from: number, isCommitted: boolean): Promise<ShareRead> {
     return this.#fetch({ ...name, from, isCommitted, maxBytes: this.#readBytes }, (result) => {
-      const { committedOffset, stableOffset = committedOffset } = result;
+      const { highWatermark, stableOffset = highWatermark } = result;
       const chunk = { ...chunkOf(from, result), readAtMs: this.#clock.wallMs() };
-      return { chunk, end: isCommitted ? stableOffset : committedOffset };
+      return { chunk, end: isCommitted ? stableOffset : highWatermark };
     });
   }
 

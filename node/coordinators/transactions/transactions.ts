@@ -9,7 +9,7 @@ import { quoted } from '../../../base/text/quoting.ts';
 import { logIndex } from '../../../base/units.ts';
 import type { PartitionName, Router } from '../../log/router.ts';
 import type { ServerContext } from '../../server/serverContext.ts';
-import type { CommittedOffset } from '../../state/commands.ts';
+import type { OffsetToCommit } from '../../state/commands.ts';
 import { maxTransactionTimeoutAt } from '../../state/limits.ts';
 import { currentNumberOf, hasPartition } from '../../state/transactions.ts';
 import type { Producer, TransactionPartition, TransactionalId } from '../../state/transactions.ts';
@@ -125,7 +125,7 @@ export class Transactions {
   async stage(
     claim: TransactionClaim,
     { group, member }: { readonly group: string; readonly member: GenerationClaim | null },
-    given: readonly (CommittedOffset & { readonly offset: number })[],
+    given: readonly (OffsetToCommit & { readonly offset: number })[],
   ): Promise<GroupProblem | null> {
     const { coordinator, router, expiry } = this.#services;
     const offsets = given.map((each) => ({ ...each, ...this.#identify(each) }));

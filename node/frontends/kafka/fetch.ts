@@ -132,10 +132,10 @@ function responseOf(
   { isolationLevel }: FetchRequest,
   preferredReadReplica = -1,
 ): PartitionResponse {
-  const { committedOffset, stableOffset = committedOffset, logStartOffset, batches } = result;
+  const { highWatermark, stableOffset = highWatermark, logStartOffset, batches } = result;
   return {
     partitionIndex: partition,
-    highWatermark: committedOffset,
+    highWatermark,
     lastStableOffset: stableOffset,
     logStartOffset,
     // Aborted batches have been removed. Kafka has no list without read_committed.

@@ -6,7 +6,7 @@ import { KAFKA_ERROR } from '../../../protocol/kafka/errors.ts';
 import type { offsetCommit as commitApi } from '../../../protocol/kafka/messages/offsetCommit.ts';
 import type { offsetFetch as fetchApi } from '../../../protocol/kafka/messages/offsetFetch.ts';
 import type { OffsetFailure } from '../../services/memberService.ts';
-import type { CommittedOffset } from '../../state/commands.ts';
+import type { OffsetToCommit } from '../../state/commands.ts';
 import type { KafkaCall } from './call.ts';
 import { groupFailureOf, numberOf, inGroup, withCodes } from './groupCall.ts';
 
@@ -30,7 +30,7 @@ export async function offsetCommit(
 /** The offsets of a commit, in order. */
 export function offsetsIn(
   topics: readonly Pick<RequestOf<typeof commitApi>['topics'][number], 'name' | 'partitions'>[],
-): (CommittedOffset & { readonly offset: number })[] {
+): (OffsetToCommit & { readonly offset: number })[] {
   return topics.flatMap(({ name: topic, partitions }) =>
     partitions.map((each) => ({
       topic,

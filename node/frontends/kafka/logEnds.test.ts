@@ -54,7 +54,7 @@ describe('with ten records in three segments', () => {
 
   test.each([1, 2, 3, 4, 5])('node %d fetches up to the true end', async (id) => {
     const node = stage.node(id);
-    expect(await fetchBinary(node)).toMatchObject({ committedOffset: 10 });
+    expect(await fetchBinary(node)).toMatchObject({ highWatermark: 10 });
     expect(await fetch(node, 0)).toEqual([0, 10, [0, 1, 2, 3]]);
     expect(await fetch(node, 8, 0)).toEqual([0, 10, [8]]);
     expect(await fetch(node, 10)).toEqual([0, 10, []]);

@@ -46,6 +46,6 @@ export function servedBatches(result: FetchedPartition, reader: Reader): Uint8Ar
 
 /** Whether the fetch has stopped within a long gap, where the same fetch would stop again. */
 function hasGivenUp(result: FetchedPartition, { isCommitted }: Reader): boolean {
-  const { nextOffset, committedOffset, stableOffset = committedOffset, batches } = result;
+  const { nextOffset, highWatermark, stableOffset = highWatermark, batches } = result;
   return isCommitted ? nextOffset < stableOffset : batches.length > 0;
 }

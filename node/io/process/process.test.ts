@@ -2,7 +2,6 @@ import { afterEach, describe, expect, jest, test } from '@jest/globals';
 import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
-import type { LogLevel } from '../../../base/system/log.ts';
 import { ConsoleLogger, lineWriter } from '../logs/consoleLogger.ts';
 import { RealClock } from './realClock.ts';
 import { RealRandom } from './realRandom.ts';

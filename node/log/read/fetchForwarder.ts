@@ -224,5 +224,5 @@ function holdExpected({ byNode, limits, results, reservation }: SplitFetch): boo
 
 function hasBacklog(result: FetchResult): boolean {
   if (result instanceof WalrusError) return false;
-  return result.batches.length > 0 && result.nextOffset < result.committedOffset;
+  return result.batches.length > 0 && result.nextOffset < result.highWatermark;
 }

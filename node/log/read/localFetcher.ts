@@ -165,38 +165,39 @@ export class LocalFetcher {
   }
 
   #outOfRange({ topic, partition, offset: wanted }: FetchPartition): WalrusError {
-    const { committedOffset, logStartOffset } = this.#bounds({ topic, partition });
-    const range = `it holds ${logStartOffset} to ${committedOffset}`;
+    const { highWatermark, logStartOffset } = this.#bounds({ topic, partition });
+    const range = `it holds ${logStartOffset} to ${highWatermark}`;
     return new WalrusError(
       'OFFSET_OUT_OF_RANGE',
       `Cannot read ${topic}/${partition} from offset ${wanted}: ${range}`,
-      { details: { logStartOffset, committedOffset } },
+      // The keys of `details` are sent to clients, so this one keeps its released name.
+      { details: { logStartOffset, committedOffset: highWatermark } },
     );
   }
 
   #bounds({ topic, partition, end }: Pick<PartitionFetch, 'topic' | 'partition' | 'end'>): {
-    committedOffset: Offset;
+    highWatermark: Offset;
     logStartOffset: Offset;
   } {
     const { router, reader } = this.#services;
     const known = reader.watermarks.known({ topic, partition });
     const record = router.knownTopic(topic)?.partitions[partition];
     return {
-      committedOffset: offset(Math.max(end?.highWatermark ?? 0, known)),
+      highWatermark: offset(Math.max(end?.highWatermark ?? 0, known)),
       logStartOffset: record?.logStartOffset ?? offset(0),
     };
   }
 
   /** Builds a partition's result, with its log start offset and high watermark. */
   result(wanted: PartitionFetch, nextOffset: Offset, batches: Uint8Array): FetchedPartition {
-    const { committedOffset, logStartOffset } = this.#bounds(wanted);
-    return { committedOffset, logStartOffset, nextOffset, batches };
+    const { highWatermark, logStartOffset } = this.#bounds(wanted);
+    return { highWatermark, logStartOffset, nextOffset, batches };
   }
 
   /** A node with an old segment may know little about the open one. */
   withKnownEnd(wanted: PartitionFetch, result: FetchedPartition): FetchedPartition {
-    const known = this.#bounds(wanted).committedOffset;
-    return { ...result, committedOffset: offset(Math.max(result.committedOffset, known)) };
+    const known = this.#bounds(wanted).highWatermark;
+    return { ...result, highWatermark: offset(Math.max(result.highWatermark, known)) };
   }
 }
 

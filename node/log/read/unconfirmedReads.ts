@@ -16,10 +16,10 @@ export function endUnconfirmed({ topic, partition }: PartitionName): WalrusError
 /** Withholds the last known batch, so that a lower bound is never taken for the end. */
 export function beforeKnownEnd(name: PartitionName, result: FetchResult): FetchResult {
   if (result instanceof WalrusError) return result;
-  const { batches, committedOffset } = result;
+  const { batches, highWatermark } = result;
   let { nextOffset } = result;
   let length = 0;
-  while (length < batches.length && nextOffsetOf(batches, length) < committedOffset) {
+  while (length < batches.length && nextOffsetOf(batches, length) < highWatermark) {
     nextOffset = nextOffsetOf(batches, length);
     length += batchSizeOf(batches, length);
   }

@@ -121,7 +121,7 @@ export class ZoneReads {
       const { results } = await rpc.call(address, PEER_FETCH, request, PROBE_MS);
       return partitions.filter(({ offset }, at) => {
         const result = results[at];
-        return result !== undefined && 'batches' in result && result.committedOffset >= offset;
+        return result !== undefined && 'batches' in result && result.highWatermark >= offset;
       });
     } catch (error) {
       if (!isWalrusError(error)) throw error;

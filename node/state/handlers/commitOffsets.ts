@@ -10,7 +10,7 @@ import type { ErrorCode } from '../../../base/errors.ts';
 import type { LogIndex } from '../../../base/units.ts';
 import { hadFeature } from '../earlierLevels.ts';
 import type { ApplyResult, RefusedCommit } from '../applyResult.ts';
-import type { CommandOf, CommittedOffset, OffsetChange, StandaloneCommit } from '../commands.ts';
+import type { CommandOf, OffsetToCommit, OffsetChange, StandaloneCommit } from '../commands.ts';
 import { isFullFor } from '../groupQueries.ts';
 import {
   MAX_GROWN_OFFSETS_BYTES,
@@ -44,7 +44,7 @@ export function commitAsCoordinator(
 
 type Refusal = Omit<RefusedCommit, 'index'>;
 
-type AnyOffsetChange = Omit<CommittedOffset, 'text' | 'leaderEpoch'> & Partial<CommittedOffset>;
+type AnyOffsetChange = Omit<OffsetToCommit, 'text' | 'leaderEpoch'> & Partial<OffsetToCommit>;
 
 /** A commit of any kind. */
 interface AnyCommit extends Omit<StandaloneCommit, 'offsets'> {

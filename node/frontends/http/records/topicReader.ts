@@ -280,7 +280,7 @@ export class TopicReader {
       if (next > from) cursor.turn = (at + 1) % cursor.offsets.length;
       const offsets = this.#offsetsAt(at);
       round.scanned += offsets.count(offset(from), offset(next));
-      const { committedOffset: highWatermark, stableOffset = highWatermark } = result;
+      const { highWatermark, stableOffset = highWatermark } = result;
       round.remaining += offsets.count(offset(next), offset(Math.min(to, stableOffset)));
       if (stableOffset < Math.min(to, highWatermark))
         this.#held.set(at, { stableOffset, highWatermark });
