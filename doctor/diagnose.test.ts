@@ -43,7 +43,7 @@ function node(
     zone: '',
     host: `10.0.0.${nodeId}`,
     listeners: {},
-    version: '0.2.0',
+    version: '0.10.0',
     isAlive: true,
     isDraining: false,
     isDiskWritable: true,
@@ -57,7 +57,7 @@ function node(
   return {
     ...addresses,
     nodeId,
-    version: '0.2.0',
+    version: '0.10.0',
     isAlive: true,
     isVoter: true,
     status: member,
@@ -98,7 +98,7 @@ const WELL: Facts = {
   waiting: [],
   departures: [],
   segments: SEGMENTS,
-  upgrade: { featureLevel: 2, featureLevelMax: 2, nodesBehind: [], finalInMs: null },
+  upgrade: { featureLevel: 10, featureLevelMax: 10, nodesBehind: [], finalInMs: null },
   groups: [GROUP, { ...GROUP, group: 'idle', lag: 0, unmovedMs: 9 * HOUR_MS }],
 };
 
@@ -380,7 +380,7 @@ const CASES: readonly (readonly [string, Partial<Facts>, readonly string[]])[] =
   ],
   [
     'an upgrade can still be rolled back',
-    { upgrade: { featureLevel: 1, featureLevelMax: 2, nodesBehind: [], finalInMs: 9000 } },
+    { upgrade: { featureLevel: 10, featureLevelMax: 11, nodesBehind: [], finalInMs: 9000 } },
     ['notice: The upgrade is not final yet | walrus cluster upgrade'],
   ],
   [
@@ -511,7 +511,7 @@ function matches(said: string, expected: string | undefined): string {
 }
 
 test('diagnose() names the older nodes while one of them leads the metadata', () => {
-  const nodes = [node(1), node(2, { version: '0.7.0' }), node(3)];
+  const nodes = [node(1), node(2, { version: '0.11.0' }), node(3)];
   const [finding] = diagnose({ ...WELL, nodes });
   expect(finding?.why).toContain('waiting for nodes 1, 3');
 });

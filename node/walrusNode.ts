@@ -174,7 +174,6 @@ export class WalrusNode {
         this.seeding.meet(peer.clusterId);
         this.#generationWatch.meet(peer);
       },
-      isUpgrading: () => this.#accessMode.isUpgrading,
     });
     const parts = (): NodeParts | null => this.#parts;
     const pause = (ms: number): Promise<void> => entry.pause(ms);

@@ -2,7 +2,7 @@ import { expect, test } from '@jest/globals';
 import { FEATURES, FEATURE_LEVEL_MIN, supports } from './features.ts';
 
 test('supports() is true from the level of a feature on', () => {
-  const supported = [9, 10, 11].map((featureLevel) => supports({ featureLevel }, 'failedRanges'));
+  const supported = [10, 11, 12].map((featureLevel) => supports({ featureLevel }, 'leaderWaits'));
   expect(supported).toEqual([false, true, true]);
 });
 

@@ -10,34 +10,6 @@
 
 /** The level that each feature needs. Once a level is released, its entries never change. */
 export const FEATURES = {
-  // Release 0.10.0, snapshot 12
-  /** A queue keeps its older failed records as ranges. */
-  failedRanges: 10,
-  /** Ordered, scheduled and paused queues. Jobs can be postponed, and keep their last errors. */
-  jobQueues: 10,
-  /** The topic config `backup.enable`, instead of `remote.storage.enable`, decides on uploads. */
-  backupConfig: 10,
-  /** The peer request BlockSizes. */
-  blockSizes: 10,
-  /** A forwarded batch can ask for the ack quorum without `min.insync.replicas`. */
-  majorityAcks: 10,
-  /** The metadata records how the cluster is secured, and all nodes can answer a challenge. */
-  accessModes: 10,
-  /** A session token can be revoked. */
-  endedSessions: 10,
-  /** An ACL that allows `*` does not cover anonymous clients. */
-  explicitAnonymousAcls: 10,
-  /** New schema ids continue at a random place, which an imported id does not move. */
-  schemaIdRanges: 10,
-  /** Fingerprints of version 2, a subject's compatibility policy, and ids for spellings. */
-  preciseSchemas: 10,
-  /** The metadata records which users form a team. */
-  teams: 10,
-  /** A restored cluster copies its objects from an original that runs in the same store. */
-  detachedAncestors: 10,
-  /** The peer request CountCoordinatorSeekers. */
-  coordinatorSeekers: 10,
-
   // Release 0.11.0, snapshot 13
   /** A commit or a deletion discards the offsets that open transactions staged before it. */
   supersededOffsets: 11,
@@ -57,7 +29,7 @@ export type Feature = keyof typeof FEATURES;
 export const FEATURE_LEVEL_MAX = Math.max(...Object.values(FEATURES));
 
 /** The level of the previous release. Below it, a cluster does nothing but rise to it. */
-export const FEATURE_LEVEL_MIN = 9;
+export const FEATURE_LEVEL_MIN = 10;
 
 /** Whether a cluster is new, or has the data of an older release, and has not risen yet. */
 export function isBelowFloor(cluster: { readonly featureLevel: number }): boolean {
@@ -67,9 +39,4 @@ export function isBelowFloor(cluster: { readonly featureLevel: number }): boolea
 /** Whether every node of a cluster understands a feature, so that it may be used. */
 export function supports(cluster: { readonly featureLevel: number }, feature: Feature): boolean {
   return cluster.featureLevel >= FEATURES[feature];
-}
-
-/** Ends the message that rejects a feature: "A recopy needs feature level 6 (...)". */
-export function needsLevelOf(feature: Feature): string {
-  return `needs feature level ${FEATURES[feature]} (\`walrus cluster upgrade\`)`;
 }

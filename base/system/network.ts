@@ -162,8 +162,6 @@ export interface PeerMembership {
   standing(): GenerationStanding;
   /** Called when a handshake was rejected, by either side. */
   onMismatch(peer: ForeignPeer): void;
-  /** Whether members may still run a release that cannot answer a challenge. */
-  isUpgrading(): boolean;
 }
 
 /** How well a node's generation of its cluster works (node/peers/rivalry.ts). */

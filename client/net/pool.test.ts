@@ -81,16 +81,16 @@ describe('the handshake', () => {
     });
   });
 
-  test('a node before 0.9.0 gets no request, and the error names its version', async () => {
+  test('a node before 0.10.0 gets no request, and the error names its version', async () => {
     const cluster = new FakeCluster(1);
     const node = cluster.node(0);
-    node.softwareVersion = '0.8.0';
+    node.softwareVersion = '0.9.0';
     await expect(cluster.until(cluster.client().admin.listTopics(), 100)).rejects.toMatchObject({
       code: 'UNSUPPORTED_VERSION',
-      message: expect.stringContaining('runs Walrus 0.8.0, and this client needs 0.9.0 or later'),
+      message: expect.stringContaining('runs Walrus 0.9.0, and this client needs 0.10.0 or later'),
     });
     expect(cluster.count('Metadata')).toBe(0);
-    node.softwareVersion = '0.9.0';
+    node.softwareVersion = '0.10.0';
     expect(await cluster.until(cluster.client().admin.listTopics(), 100)).toEqual([]);
   });
 

@@ -1,6 +1,5 @@
 /** A record that a worker has locked. */
 import { type Kind, checkArgument } from '../../base/arguments.ts';
-import { needsLevelOf } from '../../base/cluster/features.ts';
 import { WalrusError, messageOf } from '../../base/errors.ts';
 import type { Offset } from '../../base/units.ts';
 import {
@@ -36,7 +35,7 @@ export interface Job<Value = Buffer, Key = Buffer> extends ConsumedRecord<Value,
   /**
    * Has the job run again after a time of up to 24 days, counted from the end of the handler. This
    * delivery then uses no attempt, even if the handler throws.
-   * @throws {WalrusError} INVALID_CONFIG; FEATURE_UNAVAILABLE during an upgrade from 0.9.0.
+   * @throws {WalrusError} INVALID_CONFIG; FEATURE_UNAVAILABLE until the upgrade to 0.10.0 is final.
    */
   readonly retryAfter: (delayMs: number) => void;
 }
@@ -126,7 +125,10 @@ class ClaimedJob<Value, Key> implements Job<Value, Key> {
     return (delayMs) => {
       checkArgument('The argument of retryAfter()', delayMs, DELAY);
       if (!this.#claim.mayPostpone)
-        throw new WalrusError('FEATURE_UNAVAILABLE', `retryAfter() ${needsLevelOf('jobQueues')}`);
+        throw new WalrusError(
+          'FEATURE_UNAVAILABLE',
+          'retryAfter() needs feature level 10 (`walrus cluster upgrade`)',
+        );
       this.#claim.retryAfterMs = Math.ceil(delayMs);
     };
   }

@@ -8,7 +8,7 @@ import { loadReleasedImage } from './releasedImage.ts';
 import { TestedCluster } from './testedCluster.ts';
 
 const NAMESPACE = 'company-e2e';
-const RELEASE = { commit: RELEASES['0.9.0'], featureLevel: 9 };
+const RELEASE = { commit: RELEASES['0.10.0'], featureLevel: 10 };
 /** As OpenShift assigns them. */
 const IDS = { runAsUser: 1_000_680_000, runAsGroup: 0, fsGroup: 1_000_680_000 };
 const OTHER_USER = IDS.runAsUser + 1;

@@ -26,7 +26,7 @@ import type { Release } from './released.ts';
 
 const TEST_MS_MAX = 300_000;
 const TOPIC = 'orders';
-const REFUSAL = /works only beside 0\.9\.0 or later.*stop all nodes, copy their data directories/;
+const REFUSAL = /works only beside 0\.10\.0 or later.*stop all nodes, copy their data directories/;
 
 let directory: string;
 let cluster: Cluster;
@@ -152,7 +152,7 @@ if (TESTED.includes(LAST_OLDER)) {
       });
       const follower = nodes.find((node) => node !== leader)!;
       await restart(follower, NODE_COMMAND);
-      await waitForReason(follower, /has feature level 8.*walrus cluster upgrade --finalize/);
+      await waitForReason(follower, /has feature level 9.*walrus cluster upgrade --finalize/);
       await write(leader!, 'beside a waiting node');
 
       // Only the waiting node can win the next election, because the other one lacks an entry.
@@ -166,10 +166,10 @@ if (TESTED.includes(LAST_OLDER)) {
       );
       await waitFor('the other one serves', WHOLE_MS_MAX, () => other.isReady());
       const upgrade = await fetch(`http://${other.httpAddress}/admin/v1/upgrade`);
-      expect(await upgrade.json()).toMatchObject({ featureLevel: 8 });
+      expect(await upgrade.json()).toMatchObject({ featureLevel: 9 });
       cluster.startNode(leader!, { command: previous });
 
-      await waitFor('it is final', WHOLE_MS_MAX, async () => (await finishUpgrade(cluster)) === 9);
+      await waitFor('it is final', WHOLE_MS_MAX, async () => (await finishUpgrade(cluster)) === 10);
       await cluster.waitUntilReady();
       await expectEverything(follower);
     },

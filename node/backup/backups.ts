@@ -1,5 +1,4 @@
 /** Assembles a node's part in backups, and serves the requests about them (ADR 0270). */
-import { supports } from '../../base/cluster/features.ts';
 import { sleep } from '../../base/system/clock.ts';
 import { WalrusError } from '../../base/errors.ts';
 import { Semaphore } from '../../base/scheduling/semaphore.ts';
@@ -201,7 +200,6 @@ export class Backups {
 
   async #detach(): Promise<void> {
     const { metadata, logger } = this.#options;
-    if (!supports(metadata.state, 'detachedAncestors')) return;
     const clusterId = await findRunningAncestor(this.#options);
     if (clusterId === null) return;
     await metadata.asLeader()({ type: 'DetachAncestor', clusterId });

@@ -2,7 +2,6 @@
  * Copies the partitions of a topic, and stages them and its queues in the metadata. Small
  * partitions go in batches, which share their downloads of tails and their proposal.
  */
-import { supports } from '../../base/cluster/features.ts';
 import { assertDefined } from '../../base/assert.ts';
 import { ByteWriter } from '../../base/binary/bytes.ts';
 import { isWalrusError } from '../../base/errors.ts';
@@ -60,9 +59,7 @@ export class TopicCopy {
     await this.#stagePartitions(propose);
     let first = restore.queues.length;
     for (const queues of inCommands(queuesOf(this.#source, restore).slice(first), JOB_SLICE)) {
-      // Only a backup of feature level 10 has more than the earlier command can carry.
-      const type = supports(this.#source.point.state, 'jobQueues') ? 'StageJobs' : 'StageQueues';
-      await propose({ type, topicId: restore.topicId, first, queues });
+      await propose({ type: 'StageJobs', topicId: restore.topicId, first, queues });
       first += queues.length;
     }
   }

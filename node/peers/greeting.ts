@@ -24,8 +24,6 @@ export class Greeting {
   /** Set by a challenge. */
   #transcript: Transcript | undefined;
   #isProven = false;
-  /** From its welcome. A refusal names none. */
-  #softwareVersion: string | undefined;
 
   /** Sends the hello. */
   constructor(address: string, context: PeerContext, send: (payload: Uint8Array) => void) {
@@ -34,12 +32,6 @@ export class Greeting {
     this.#send = send;
     this.#hello = { protocolVersion: PEER_PROTOCOL_VERSION, ...context.local() };
     send(encodeHello(this.#hello));
-  }
-
-  /** Why nothing that the peer says is believed; null if it has given any proof that it needs. */
-  refusal(): WalrusError | null {
-    const peer = { address: this.#address, softwareVersion: this.#softwareVersion };
-    return this.#isProven ? null : this.#context.authenticator.refusalOf(peer);
   }
 
   /** Takes the peer's next frame. */
@@ -71,7 +63,6 @@ export class Greeting {
     const address = this.#address;
     const answer = decodeHelloAnswer(frame);
     const isRefusal = answer instanceof WalrusError;
-    if (!isRefusal) this.#softwareVersion = answer.softwareVersion;
     const local = this.#context.local();
     const error = isRefusal
       ? seenFromHere(answer, address)
@@ -79,7 +70,7 @@ export class Greeting {
         clusterMismatch(local.clusterId, answer.clusterId, address));
     if (error !== null && error.code !== 'WRONG_CLUSTER') return { type: 'Failed', error };
     // Before a mismatch counts: another generation can make this node give way.
-    const refusal = this.refusal();
+    const refusal = this.#isProven ? null : this.#context.authenticator.refusalOf(address);
     if (refusal !== null) return { type: 'Failed', error: refusal };
     if (error === null) return { type: 'Welcomed' };
     const { hasQuorum, hasMostNodes } = isRefusal ? answer.details : {};

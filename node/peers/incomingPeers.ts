@@ -136,12 +136,10 @@ export class IncomingPeers {
 
   /** As PeerTransport. */
   dropForeignPeers(): void {
-    for (const { stream, hello, from, isProven } of this.#connections) {
+    for (const { stream, hello, from } of this.#connections) {
       if (hello === undefined || from === undefined) continue;
-      const refusal =
-        clusterMismatch(this.#context.local().clusterId, hello.clusterId, hello.address) ??
-        (isProven === true ? null : this.#context.authenticator.refusalOf(hello));
-      if (refusal !== null) stream.destroy();
+      const { clusterId } = this.#context.local();
+      if (clusterMismatch(clusterId, hello.clusterId, hello.address) !== null) stream.destroy();
     }
   }
 
@@ -186,7 +184,7 @@ export class IncomingPeers {
     connection.name = connection.hello.address;
     const tooOld = versionMismatch(this.#context.local(), connection.hello);
     if (tooOld !== null) throw tooOld;
-    const nonce = authenticator.challenge(connection.hello.softwareVersion);
+    const nonce = authenticator.challenge();
     if (nonce === null) return true;
     connection.challenge = nonce;
     send(stream, encodeChallenge(nonce));
@@ -197,7 +195,7 @@ export class IncomingPeers {
   #welcome(connection: Connection, decoder: FrameDecoder): void {
     const hello = assertDefined(connection.hello, 'A handshake begins with a hello');
     const refusal =
-      connection.isProven === true ? null : this.#context.authenticator.refusalOf(hello);
+      connection.isProven === true ? null : this.#context.authenticator.refusalOf(hello.address);
     if (refusal !== null) throw refusal;
     const local = this.#context.local();
     const mismatch = clusterMismatch(local.clusterId, hello.clusterId, hello.address);

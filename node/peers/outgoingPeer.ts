@@ -139,11 +139,6 @@ export class OutgoingPeer {
     this.#isHeard = false;
   }
 
-  /** Closes a connection that was made while the peer needed no proof, if it needs one now. */
-  dropIfUnproven(): void {
-    if (this.#state === 'ready' && this.#greeting?.refusal() !== null) this.#leave('idle');
-  }
-
   stop(): void {
     this.#leave('idle');
   }

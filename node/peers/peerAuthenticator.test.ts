@@ -1,4 +1,4 @@
-/** Which nodes exchange messages, by their secrets and their releases. */
+/** Which nodes exchange messages, by their secrets. */
 import { createHmac } from 'node:crypto';
 import { expect, test } from '@jest/globals';
 import { BufferPool } from '../../base/binary/bufferPool.ts';
@@ -8,19 +8,17 @@ import type { ByteStream, Network } from '../../base/system/network.ts';
 import { SeededRandom } from '../../base/system/random.ts';
 import { ManualClock } from '../../base/testing/manualClock.ts';
 import { MIB, nodeId } from '../../base/units.ts';
+import { SOFTWARE_VERSION } from '../../base/version.ts';
 import { FakeNetwork } from '../testing/fakeNetwork.ts';
 import { StreamPeerTransport } from './peerTransport.ts';
 
 interface Setup {
   readonly tokens?: readonly string[];
   readonly isRequired?: boolean;
-  readonly version?: string;
-  readonly isUpgrading?: boolean;
   readonly clusterId?: string;
 }
 
 const SECURED: Setup = { tokens: ['secret-one'], isRequired: true };
-const EARLIER: Setup = { version: '0.9.0' };
 const IGNORED = { onData: () => undefined, onDrain: () => undefined, onClose: () => undefined };
 
 async function startPair(setups: readonly [Setup, Setup]) {
@@ -41,7 +39,7 @@ async function startPair(setups: readonly [Setup, Setup]) {
     },
   };
   const start = async (id: number, setup: Setup) => {
-    const { version = '0.10.0', isRequired = false, clusterId = 'c'.repeat(32) } = setup;
+    const { isRequired = false, clusterId = 'c'.repeat(32) } = setup;
     const address = `node${id}:6000`;
     const state = { ...setup, received: [] as string[], mismatchCount: 0 };
     const transport = new StreamPeerTransport({
@@ -50,7 +48,7 @@ async function startPair(setups: readonly [Setup, Setup]) {
       random: new SeededRandom(id),
       logger: SILENT,
       buffers: new BufferPool({ maxFreeBytes: MIB, spoils: true }),
-      local: () => ({ clusterId, nodeId: nodeId(id), address, softwareVersion: version }),
+      local: () => ({ clusterId, nodeId: nodeId(id), address, softwareVersion: SOFTWARE_VERSION }),
       secrets: setup.tokens && {
         isRequired,
         list: () => state.tokens ?? [],
@@ -61,7 +59,6 @@ async function startPair(setups: readonly [Setup, Setup]) {
       clusterId: () => clusterId,
       standing: () => ({ hasQuorum: true, hasMostNodes: true }),
       onMismatch: () => (state.mismatchCount += 1),
-      isUpgrading: () => state.isUpgrading === true,
     });
     transport.onMessage((_from, message) => state.received.push(decodeUtf8Lossy(message)));
     await transport.listen(`node${id}`, 6000);
@@ -86,7 +83,6 @@ test.each<[string, Setup, boolean]>([
   ['another token', { tokens: ['secret-two'] }, false],
   ['an unreadable token', { tokens: [] }, false],
   ['no token', {}, false],
-  ['the previous release', EARLIER, false],
 ])('a secured node and one with %s', async (_name, other, isAdmitted) => {
   const { a, b, exchange } = await startPair([SECURED, other]);
   expect(exchange()).toEqual([isAdmitted, isAdmitted]);
@@ -102,23 +98,10 @@ test('a token can be given to one node at a time, while it is not required', asy
   expect(exchange()).toEqual([true, true]);
 });
 
-test('the previous release is admitted only until the upgrade is final', async () => {
-  const { a, exchange } = await startPair([{ ...SECURED, isUpgrading: true }, EARLIER]);
-  expect(exchange()).toEqual([true, true]);
-  a.isUpgrading = false;
-  a.transport.dropForeignPeers();
-  expect(exchange()).toEqual([false, false]);
-});
-
-test('a node of this release needs its proof during the upgrade too', async () => {
-  const { exchange } = await startPair([{ ...SECURED, isUpgrading: true }, {}]);
-  expect(exchange()).toEqual([false, false]);
-});
-
-test('neither the end of the upgrade nor a new token closes a proven connection', async () => {
-  const { a, network, exchange } = await startPair([{ ...SECURED, isUpgrading: true }, SECURED]);
+test('a new token closes no proven connection', async () => {
+  const { a, network, exchange } = await startPair([SECURED, SECURED]);
   exchange();
-  Object.assign(a, { isUpgrading: false, tokens: ['secret-two'] });
+  Object.assign(a, { tokens: ['secret-two'] });
   a.transport.dropForeignPeers();
   expect([...exchange(), network.connectCount]).toEqual([true, true, 2]);
 });

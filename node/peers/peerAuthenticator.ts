@@ -15,9 +15,6 @@ import { NONCE_BYTES, signedBytes } from '../../protocol/peer/challenge.ts';
 import type { PeerProof, Side, Transcript } from '../../protocol/peer/challenge.ts';
 import { equalInConstantTime } from '../../protocol/scram.ts';
 
-/** Release 0.9 takes a challenge for a broken connection. */
-const WITHOUT_CHALLENGES = /^0\.9\./;
-
 export interface PeerSecrets {
   /** Whether a peer without a proof is refused. */
   readonly isRequired: boolean;
@@ -30,19 +27,15 @@ export interface PeerSecrets {
 export class PeerAuthenticator {
   readonly #secrets: PeerSecrets | undefined;
   readonly #random: Random;
-  readonly #isUpgrading: () => boolean;
 
-  /** @param isUpgrading - Whether members may still run the previous release. */
-  constructor(secrets: PeerSecrets | undefined, random: Random, isUpgrading: () => boolean) {
+  constructor(secrets: PeerSecrets | undefined, random: Random) {
     this.#secrets = secrets;
     this.#random = random;
-    this.#isUpgrading = isUpgrading;
   }
 
-  /** Returns the nonce with which to challenge a peer of this version; null for no challenge. */
-  challenge(softwareVersion: string): Uint8Array | null {
-    if (this.#secrets === undefined || WITHOUT_CHALLENGES.test(softwareVersion)) return null;
-    return this.newNonce();
+  /** Returns the nonce with which to challenge a peer; null for no challenge. */
+  challenge(): Uint8Array | null {
+    return this.#secrets === undefined ? null : this.newNonce();
   }
 
   newNonce(): Uint8Array {
@@ -63,18 +56,9 @@ export class PeerAuthenticator {
   }
 
   /** Why a peer that has proved nothing is refused; null if it is admitted. */
-  refusalOf(peer: {
-    readonly address: string;
-    /** undefined if it has not said. */
-    readonly softwareVersion: string | undefined;
-  }): WalrusError | null {
+  refusalOf(address: string): WalrusError | null {
     if (this.#secrets?.isRequired !== true) return null;
-    const isEarlier = WITHOUT_CHALLENGES.test(peer.softwareVersion ?? '');
-    if (this.#isUpgrading() && (isEarlier || peer.softwareVersion === undefined)) return null;
-    const remedy = isEarlier
-      ? 'its release cannot, so upgrade it first'
-      : 'give all nodes the same token with --admin-token-file';
-    const message = `The node at ${peer.address} has not proved that it belongs to this secured cluster: ${remedy}`;
+    const message = `The node at ${address} has not proved that it belongs to this secured cluster: give all nodes the same token with --admin-token-file`;
     return new WalrusError('AUTHENTICATION_FAILED', message);
   }
 }

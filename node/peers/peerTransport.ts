@@ -58,7 +58,6 @@ export class StreamPeerTransport implements PeerTransport {
 
   constructor(options: PeerTransportOptions) {
     const { onDropped, secrets, ...rest } = options;
-    const isUpgrading = (): boolean => this.#membership?.isUpgrading() ?? false;
     this.#context = {
       maxQueueBytes: DEFAULT_QUEUE_BYTES,
       maxMessageBytes: DEFAULT_MESSAGE_BYTES,
@@ -70,7 +69,7 @@ export class StreamPeerTransport implements PeerTransport {
       standing: () => this.#membership?.standing() ?? { hasQuorum: false, hasMostNodes: false },
       onMismatch: (peer) => this.#membership?.onMismatch(peer),
       graceMs: () => this.#graceMs(),
-      authenticator: new PeerAuthenticator(secrets, options.random, isUpgrading),
+      authenticator: new PeerAuthenticator(secrets, options.random),
     };
     this.#onDropped = onDropped ?? (() => undefined);
     this.#incoming = new IncomingPeers(this.#context, {
@@ -99,7 +98,6 @@ export class StreamPeerTransport implements PeerTransport {
 
   dropForeignPeers(): void {
     this.#incoming.dropForeignPeers();
-    for (const peer of [...this.#outgoing.values()].flat()) peer.dropIfUnproven();
   }
 
   /**

@@ -36,7 +36,6 @@ async function startPair() {
       clusterId: () => '',
       standing: () => ({ hasQuorum: true, hasMostNodes: true }),
       onMismatch: () => undefined,
-      isUpgrading: () => false,
     });
     await transport.listen(`n${id}`, 1);
     return transport;

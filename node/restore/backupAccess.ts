@@ -1,14 +1,13 @@
 /** A restore must not open what the backup's cluster had secured. */
-import { supports } from '../../base/cluster/features.ts';
 import type { WalrusError } from '../../base/errors.ts';
 import { restrictsClients, whyTooWeak } from '../config/accessMode.ts';
 import type { OwnAccess } from '../config/accessMode.ts';
-import { PROTECTIONS } from '../state/accessMode.ts';
+import { PROTECTIONS, recordsAccessMode } from '../state/accessMode.ts';
 import type { IndexedMetadata } from '../state/mutableMetadata.ts';
 
 /** @throws {WalrusError} INVALID_CONFIG */
 export function checkBackupAccess(own: OwnAccess, backup: IndexedMetadata): void {
-  const refusal = supports(backup, 'accessModes')
+  const refusal = recordsAccessMode(backup)
     ? whyTooWeak(own, backup.accessMode, "The backup's cluster")
     : whyProbablyTooWeak(own, backup);
   if (refusal !== null) throw refusal;

@@ -1,5 +1,4 @@
 /** Writing records. */
-import { supports } from '../../base/cluster/features.ts';
 import { assert } from '../../base/assert.ts';
 import { WalrusError, isWalrusError } from '../../base/errors.ts';
 import type { Offset } from '../../base/units.ts';
@@ -180,8 +179,7 @@ export class TopicWriter {
   /** The acks that wait for the ack quorum, even if `min.insync.replicas` requires more. */
   get majorityAcks(): RequestedAcks {
     const { context } = this.#backend;
-    if (replicasBeyondQuorum(context, this.#topic, 'quorum') === 0) return 'quorum';
-    return supports(context.parts.metadata.state, 'majorityAcks') ? 'majority' : 'leader';
+    return replicasBeyondQuorum(context, this.#topic, 'quorum') === 0 ? 'quorum' : 'majority';
   }
 
   logStartOffset(partition: number): Offset | undefined {

@@ -31,7 +31,7 @@ import {
 import { backlogOf, sharesWithAdded } from '../coordinators/shares/backlog.ts';
 import { type Listed, listRanges, listedOf } from '../coordinators/shares/failedRecords.ts';
 import { listJobs } from '../coordinators/shares/jobList.ts';
-import { checkModeConfigs, requireJobQueues } from '../coordinators/shares/modeRules.ts';
+import { checkModeConfigs } from '../coordinators/shares/modeRules.ts';
 import { noShareGroup } from '../coordinators/shares/shareAdmin.ts';
 import { mergeWorkerConfigs } from '../coordinators/shares/workerConfigs.ts';
 import { onCluster, onGroup, onTopic, onTopics } from '../security/guard.ts';
@@ -150,8 +150,6 @@ export class QueueAdminService extends Service {
     listed?: readonly ListedPartition[],
   ): Promise<FailedResolution> {
     const audited = this.guard.authorizeChange(principal, 'ResolveFailed', onGroup('Read', group));
-    if (listed !== undefined)
-      requireJobQueues(this.backend.router.metadata, 'Resolving only the listed records');
     const bounds = new Map(listed?.map((each) => [`${each.topic}/${each.partition}`, each]));
     const total = { redriven: 0, discarded: 0, left: 0 };
     const resolve = async (share: ShareProgress): Promise<void> => {
@@ -205,7 +203,6 @@ export class QueueAdminService extends Service {
     const { group, topic } = request;
     const needs = [onGroup('Read', group), onTopic('Read', topic)] as const;
     const audited = this.guard.authorizeChange(principal, 'FailJob', ...needs);
-    requireJobQueues(this.backend.router.metadata, 'Failing a job');
     const reason =
       request.reason.slice(0, REASON_LENGTH_MAX).toWellFormed() || 'Failed by an operator.';
     return await audited(() => this.backend.queues.fail({ ...request, reason }));
@@ -263,7 +260,6 @@ export class QueueAdminService extends Service {
       const values = merge?.values ?? wanted;
       conflicts = merge?.conflicts ?? [];
       checkModeConfigs(
-        router.metadata,
         (name) => (values.has(name) ? values : own).get(name) ?? GROUP_CONFIGS[name].default,
       );
       const changes = [...values].map(([name, value]) => ({ name, value }));

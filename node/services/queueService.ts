@@ -18,7 +18,6 @@ import type {
   SessionProblem,
   ShareSession,
 } from '../coordinators/shares/shareSessions.ts';
-import { requireJobQueues } from '../coordinators/shares/modeRules.ts';
 import { holdUntilSent, toAcks } from '../coordinators/shares/unsentJobs.ts';
 import { asWalrusError } from '../log/append/appender.ts';
 import { partitionNotFound } from '../log/read/logReader.ts';
@@ -83,8 +82,6 @@ export class QueueService extends Service {
     this.guard.authorize(principal, 'Acknowledge', toReceive(request));
     if (request.acks.some(({ delayMs = 0 }) => delayMs > POSTPONE_MS_MAX))
       throw new WalrusError('MALFORMED', `A job can be postponed by at most ${POSTPONE_MS_MAX} ms`);
-    const isPostponing = request.acks.some(({ outcome }) => outcome === 'postpone');
-    if (isPostponing) requireJobQueues(this.backend.router.metadata, 'Postponing a job');
     return await this.backend.queues.acknowledge(request);
   }
 

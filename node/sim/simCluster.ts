@@ -31,7 +31,7 @@ import { OPEN_ACCESS } from '../config/accessMode.ts';
 import type { OwnAccess } from '../config/accessMode.ts';
 import { WalrusNode } from '../walrusNode.ts';
 import type { NodeParts } from '../start/nodeParts.ts';
-import { stateMachineOf, withoutNewRequests } from './earlierVersion.ts';
+import { stateMachineOf } from './earlierVersion.ts';
 import { Violation } from './history.ts';
 import { bindDisk } from './processDisk.ts';
 import { Scheduler } from './scheduler.ts';
@@ -268,7 +268,7 @@ export class SimCluster {
       random,
       disk: bindDisk(machine.disk, process),
       logger,
-      transport: isEarlier ? withoutNewRequests(attached) : attached,
+      transport: attached,
       metrics: NO_METRICS,
       buffers: new BufferPool({ maxFreeBytes: 8 * MIB, spoils: true }),
       compactor: inlineCompactor(this.options.compaction === undefined ? collidingHash : hashKey),

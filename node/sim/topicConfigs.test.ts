@@ -1,5 +1,4 @@
 /** Topic settings and new partitions in whole clusters, through the client library. */
-import { FEATURE_LEVEL_MIN } from '../../base/cluster/features.ts';
 import { expect, test } from '@jest/globals';
 import { FEATURE_LEVEL_MAX } from '../../base/cluster/features.ts';
 import { SeededRandom } from '../../base/system/random.ts';
@@ -160,27 +159,4 @@ test('running clients write and read new partitions, in both protocols', async (
   expect([partitionsOf('key').size, partitionsOf('text').size]).toEqual([4, 4]);
   await world.wait(client.close());
   await world.wait(reading);
-});
-
-test('settings are rejected with advice until every node supports them', async () => {
-  const world = new World();
-  const last = world.cluster.machines[2]!;
-  last.isEarlier = true;
-  await world.cluster.startAll();
-  expect(world.level).toBe(FEATURE_LEVEL_MIN);
-  world.cluster.kill(last);
-  const { admin } = world.client;
-  const settings = { 'backup.enable': 'false' };
-  const calls: (() => Promise<unknown>)[] = [
-    () => admin.createTopic({ name: 't', configs: settings }),
-    () => admin.alterDefaultConfigs(settings),
-  ];
-  for (const call of calls) {
-    await expect(world.wait(call())).rejects.toMatchObject({
-      code: 'FEATURE_UNAVAILABLE',
-      message: expect.stringContaining('needs feature level 10'),
-    });
-  }
-  await world.wait(admin.createTopic({ name: 'plain', configs: {} }));
-  expect(world.level).toBe(FEATURE_LEVEL_MIN);
 });

@@ -8,17 +8,15 @@
  * | name | meaning |
  * |---|---|
  * | `secured-acls`, `secured-authentication`, `secured-tls` | the cluster has this protection |
- * | `peers-upgraded` | every member can answer a challenge (node/peers/peerAuthenticator.ts) |
+ * | `peers-upgraded` | after a rollback, release 0.10.0 must not admit peers without a proof |
  */
-import { supports } from '../../base/cluster/features.ts';
+import { isBelowFloor, supports } from '../../base/cluster/features.ts';
 import type { WalrusError } from '../../base/errors.ts';
 import type { Clock } from '../../base/system/clock.ts';
 import type { QueuedDisk } from '../../base/system/diskQueue.ts';
-import type { PeerTransport } from '../../base/system/network.ts';
 import { whyTooWeak } from '../config/accessMode.ts';
 import type { OwnAccess } from '../config/accessMode.ts';
 import { keepDeclared } from '../metadata/declaration.ts';
-import { RAFT_DIRECTORY } from '../rescue/markers.ts';
 import {
   ACCESS_MODE,
   PROTECTIONS,
@@ -38,16 +36,10 @@ const EVERY_PROTECTION = listProtections(~0);
 interface WatchWorld {
   readonly clock: Clock;
   readonly disk: QueuedDisk;
-  readonly transport: PeerTransport;
   onFatal(error: WalrusError): void;
 }
 
 export class AccessModeWatch {
-  /**
-   * Whether members may run the previous release, which cannot authenticate. Never on an empty
-   * disk, or a new cluster would begin with an open peer port.
-   */
-  isUpgrading = false;
   readonly #own: OwnAccess;
   readonly #world: WatchWorld;
   #markers: MarkerSet | null = null;
@@ -61,12 +53,10 @@ export class AccessModeWatch {
 
   /** Reads the files, before the node changes its disk. @throws {WalrusError} INVALID_CONFIG */
   checkDisk(): void {
-    const { disk } = this.#world;
     const markers = (this.#markers = new MarkerSet(this.#world, filesOf(~0)));
     const marked = EVERY_PROTECTION.filter((protection) => markers.has(`secured-${protection}`));
     const refusal = whyTooWeak(this.#own, combineProtections(marked), 'The cluster');
     if (refusal !== null) throw refusal;
-    this.isUpgrading = disk.exists(RAFT_DIRECTORY) && !markers.has(PEERS_UPGRADED);
   }
 
   /** Follows the metadata, before anything serves clients from it. */
@@ -74,7 +64,7 @@ export class AccessModeWatch {
     const { nodeId } = identity;
     const { mode } = this.#own;
     const isCurrent = (): boolean =>
-      supports(service.state, 'accessModes') && isBootRegistered(service.state, identity);
+      !isBelowFloor(service.state) && isBootRegistered(service.state, identity);
     const refusal = (): WalrusError | null =>
       whyTooWeak(this.#own, service.state.accessMode, 'The cluster');
     service.onApplied(() => {
@@ -107,8 +97,6 @@ export class AccessModeWatch {
 
   #store(mode: AccessMode): void {
     this.#storedMode = mode;
-    this.isUpgrading = false;
-    this.#world.transport.dropForeignPeers?.();
     this.#markers?.set(filesOf(mode));
   }
 }

@@ -6,6 +6,7 @@
  */
 import { supports } from '../../base/cluster/features.ts';
 import type { NodeId } from '../../base/units.ts';
+import { hadFeature } from './earlierLevels.ts';
 import { registeredDisk } from './queries.ts';
 import type { Metadata } from './types.ts';
 
@@ -26,6 +27,11 @@ export function listProtections(mode: AccessMode): Protection[] {
 /** Returns the mode with these protections. */
 export function combineProtections(protections: readonly Protection[]): AccessMode {
   return protections.reduce((mode, protection) => mode | PROTECTIONS[protection], 0);
+}
+
+/** Whether the metadata has a mode. A backup of an earlier release may not. */
+export function recordsAccessMode(metadata: Metadata): boolean {
+  return hadFeature(metadata, 'accessModes');
 }
 
 /** Returns what a node has declared. One that has declared nothing is open. */

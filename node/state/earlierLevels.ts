@@ -84,6 +84,28 @@ export const EARLIER_FEATURES = {
   storageQuotas: 9,
   /** Also ACLs for subjects. */
   schemaRegistry: 9,
+
+  // Release 0.10.0, snapshot 12
+  /** A queue keeps its older failed records as ranges. */
+  failedRanges: 10,
+  /** Ordered, scheduled and paused queues. Jobs can be postponed, and keep their last errors. */
+  jobQueues: 10,
+  /** The topic config `backup.enable`, instead of `remote.storage.enable`, decides on uploads. */
+  backupConfig: 10,
+  /** The metadata records how the cluster is secured, and all nodes can answer a challenge. */
+  accessModes: 10,
+  /** A session token can be revoked. */
+  endedSessions: 10,
+  /** An ACL that allows `*` does not cover anonymous clients. */
+  explicitAnonymousAcls: 10,
+  /** New schema ids continue at a random place, which an imported id does not move. */
+  schemaIdRanges: 10,
+  /** Fingerprints of version 2, a subject's compatibility policy, and ids for spellings. */
+  preciseSchemas: 10,
+  /** The metadata records which users form a team. */
+  teams: 10,
+  /** A restored cluster copies its objects from an original that runs in the same store. */
+  detachedAncestors: 10,
 } as const;
 
 export type EarlierFeature = keyof typeof EARLIER_FEATURES;

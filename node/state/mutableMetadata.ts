@@ -171,7 +171,7 @@ export class MutableMetadata extends SegmentIndexes implements IndexedMetadata {
 
   raiseFeatureLevel(level: number): void {
     this.featureLevel = level;
-    this.acls.isAnonymousInAny = !supports(this, 'explicitAnonymousAcls');
+    this.acls.isAnonymousInAny = !hadFeature(this, 'explicitAnonymousAcls');
     this.#recorder.isConfigChanged = true;
   }
 

@@ -5,7 +5,7 @@ const UNREADABLE_REASONS = {
 
 const UNTOUCHED_REASONS = {
   VersionTooOld:
-    'A node runs a version before 0.9.0, so the operator changes nothing, and reports no other condition. Upgrade the cluster with the operator of 0.9.0 first.',
+    'A node runs a version before 0.10.0, so the operator changes nothing, and reports no other condition. Upgrade the cluster with the operator of 0.10.0 first.',
   VersionUnknown:
     'No node of a cluster from an earlier operator has responded yet. The operator changes nothing until it knows their version.',
 } as const;

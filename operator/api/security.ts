@@ -24,12 +24,6 @@ export interface PodAccess {
   readonly hasAdminToken: boolean;
 }
 
-/**
- * From this feature level's release on, a node requires an admin token that it is given, and
- * remembers its cluster's access control.
- */
-export const ENFORCING_LEVEL = 10;
-
 /** What new pods get. */
 export interface TlsStage extends PodTls {
   /** Whether every pod answers HTTPS, with a certificate of that Secret or of the bundle. */

@@ -60,8 +60,6 @@ export interface WalrusCluster {
     readonly finalizers?: readonly string[];
     readonly labels?: Readonly<Record<string, string>>;
     readonly annotations?: Readonly<Record<string, string>>;
-    /** Who has written which fields. */
-    readonly managedFields?: readonly { readonly manager?: string; readonly fieldsV1?: unknown }[];
   };
   readonly spec: WalrusClusterSpec;
   readonly status?: WalrusClusterStatus;

@@ -132,14 +132,10 @@ export class Applier {
   }
 
   async #annotate(cluster: WalrusCluster, write: Write & { type: 'Annotate' }): Promise<Json> {
-    const { annotations, resourceVersion, storedDefaults = [] } = write;
+    const { annotations, resourceVersion } = write;
     this.#log(cluster, 'writing down', annotations);
     const metadata = { annotations, resourceVersion };
-    if (storedDefaults.length === 0) return await this.#merge(KIND, cluster.metadata, { metadata });
-    const ports = storedDefaults.join();
-    this.#log(cluster, 'removing TLS modes that an earlier CRD has filled in', { ports });
-    const tls = Object.fromEntries(storedDefaults.map((port) => [port, null]));
-    return await this.#merge(KIND, cluster.metadata, { metadata, spec: { security: { tls } } });
+    return await this.#merge(KIND, cluster.metadata, { metadata });
   }
 
   /**

@@ -34,7 +34,6 @@ import type { RefusedAction } from '../plan/refusedAction.ts';
 import { statusOf } from '../plan/status.ts';
 import { POLL_MS } from '../plan/step.ts';
 import type { Finding } from '../plan/step.ts';
-import { findStoredDefaults } from '../plan/security/storedDefaults.ts';
 import { tlsStage } from '../plan/security/tls.ts';
 import { allowsWeakerAccess } from '../plan/security/weakerAccess.ts';
 import { transitions } from '../plan/transitions.ts';
@@ -183,13 +182,7 @@ export class Reconciler {
     const { applier, lease } = this.#options;
     const { resourceVersion } = cluster.metadata;
     const annotations = { ...others, [OPERATOR_ANNOTATION]: lease };
-    const storedDefaults = findStoredDefaults(cluster);
-    await applier.write(cluster, {
-      type: 'Annotate',
-      annotations,
-      storedDefaults,
-      resourceVersion,
-    });
+    await applier.write(cluster, { type: 'Annotate', annotations, resourceVersion });
   }
 
   async #leave(cluster: WalrusCluster, operator: string): Promise<void> {

@@ -1,6 +1,4 @@
 /** The status to write: the last one with what has changed. */
-import { OLDEST_PEER_VERSION } from '../../base/cluster/oldestPeer.ts';
-import { levelOfVersion } from '../../protocol/admin/upgrade.ts';
 import type { Condition } from '../api/conditions.ts';
 import type { WalrusClusterStatus } from '../api/walrusCluster.ts';
 import { createdFirstUserOf } from '../desired/firstUser.ts';
@@ -55,11 +53,7 @@ export function statusOf(desired: Desired, observed: Observed, plan: Plan): Walr
 
 /** It never falls, so a node that lags, or none at all, leaves it as it was. */
 function featureLevelOf({ admin, cluster }: Observed): Pick<WalrusClusterStatus, 'featureLevel'> {
-  // A leader of the previous release does not report it.
-  const reported =
-    admin.cluster === null
-      ? 0
-      : (admin.cluster.featureLevel ?? levelOfVersion(OLDEST_PEER_VERSION));
+  const reported = admin.cluster?.featureLevel ?? 0;
   const featureLevel = Math.max(reported, cluster.status?.featureLevel ?? 0);
   return featureLevel === 0 ? {} : { featureLevel };
 }

@@ -83,8 +83,6 @@ export type Write =
   | {
       readonly type: 'Annotate';
       readonly annotations: Readonly<Record<string, string>>;
-      /** The modes of `spec.security.tls` to remove in the same write (storedDefaults.ts). */
-      readonly storedDefaults?: readonly string[];
       readonly resourceVersion: string;
     };
 

@@ -241,8 +241,6 @@ describe('nodes may lower the access control that their cluster remembers', () =
     ['Closed', { accessControl: 'Disabled' }, '0.10.0', true],
     ['Closed', { accessControl: 'Log' }, '0.10.0-dev', true],
     ['Closed', { authentication: { required: false } }, '1.0.0', true],
-    ['Closed', { accessControl: 'Disabled' }, '0.9.0', false],
-    ['Closed', { accessControl: 'Disabled' }, 'v0.9.0', false],
     ['Closed', {}, '0.10.0', false],
     ['Open', {}, '0.10.0', false],
     ['Open', { accessControl: 'Enforced' }, '0.10.0', false],

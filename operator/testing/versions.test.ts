@@ -56,21 +56,21 @@ class VersionWorld extends World {
   }
 }
 
-describe('a cluster before 0.9.0', () => {
+describe('a cluster before 0.10.0', () => {
   test('is left untouched and named, until all its nodes have been upgraded', async () => {
-    const world = await VersionWorld.inherit('0.8.0');
+    const world = await VersionWorld.inherit('0.9.0');
     const spec = { cluster: 'sea', deletionPolicy: 'Retain' };
     world.server.put({ kind: TOPIC_KIND, metadata: { namespace: NAMESPACE, name: 'a' }, spec });
     world.startOperator('a');
     expect(await world.listChanges()).toEqual([]);
-    expect(world.condition('Ready')).toMatch(/^False VersionTooOld Nodes run 0.8.0.* from 0.9.0/);
+    expect(world.condition('Ready')).toMatch(/^False VersionTooOld Nodes run 0.9.0.* from 0.10.0/);
     expect(world.condition('UpgradeBlocked')).toMatch(/^True VersionTooOld/);
-    expect(JSON.stringify(world.server.find(TOPIC_KIND, NAMESPACE, 'a'))).toContain('0.8.0');
+    expect(JSON.stringify(world.server.find(TOPIC_KIND, NAMESPACE, 'a'))).toContain('0.9.0');
     expect(world.server.all('Event').map((event) => event['reason'])).toContain('VersionTooOld');
 
-    world.nodes.versionOf = (ordinal) => (ordinal === 2 ? '0.8.0' : '0.9.0');
+    world.nodes.versionOf = (ordinal) => (ordinal === 2 ? '0.9.0' : '0.10.0');
     expect(await world.listChanges()).toEqual([]);
-    world.nodes.versionOf = () => '0.9.0';
+    world.nodes.versionOf = () => '0.10.0';
     await world.settle('sea', SETTLE_MS);
     await world.run(MINUTE_MS);
     expect([world.breaches, [...world.topics.of(world.nodes).keys()]]).toEqual([[], ['a']]);
@@ -80,8 +80,8 @@ describe('a cluster before 0.9.0', () => {
     ['its only old node is down', [2]],
     ['all its nodes are down', [1, 2, 3]],
   ])('is left untouched while %s', async (_, down) => {
-    const world = await VersionWorld.inherit('0.8.0');
-    world.nodes.versionOf = (ordinal) => (ordinal === 2 ? '0.8.0' : '0.9.0');
+    const world = await VersionWorld.inherit('0.9.0');
+    world.nodes.versionOf = (ordinal) => (ordinal === 2 ? '0.9.0' : '0.10.0');
     world.stopPods(...down);
     await world.run(2000);
     world.startOperator('a');
@@ -91,7 +91,7 @@ describe('a cluster before 0.9.0', () => {
 });
 
 test('an inherited cluster of unknown version waits for the first response', async () => {
-  const world = await VersionWorld.inherit('0.9.0');
+  const world = await VersionWorld.inherit('0.10.0');
   const { status } = world.clusterOf('sea');
   const metadata = { namespace: NAMESPACE, name: 'sea' };
   world.server.put({ kind: KIND, metadata, status: { ...status, nodes: [] } });
@@ -99,7 +99,7 @@ test('an inherited cluster of unknown version waits for the first response', asy
   await world.run(2000);
   world.startOperator('a');
   expect(await world.listChanges()).toEqual([]);
-  expect(world.condition('Ready')).toMatch(/^False VersionUnknown .*before 0.9.0/);
+  expect(world.condition('Ready')).toMatch(/^False VersionUnknown .*before 0.10.0/);
   world.kubernetes.statuses.clear();
   for (const { metadata: pod } of world.server.all('Pod'))
     world.server.remove('Pod', NAMESPACE, pod.name);
@@ -113,25 +113,25 @@ describe('a wanted version', () => {
     world.startOperator('a');
     world.apply('sea', { image: from });
     await world.settle('sea', SETTLE_MS);
-    world.nodes.versionOf = () => '0.10.0';
+    world.nodes.versionOf = () => '0.11.0';
     world.nodes.featureLevel = level;
     world.apply('sea', spec);
     return world;
   }
 
   test.each([
-    [10, { image: undefined, version: '0.9.0' }, /0.9.0 cannot open the cluster's data/],
-    [10, { image: 'hub:5000/walrus:v0.9.0@sha256:1' }, /0.9.0 cannot open the cluster's data/],
-    [9, { image: undefined, version: '0.8.0' }, /no version before 0.9.0/],
+    [11, { image: undefined, version: '0.10.0' }, /0.10.0 cannot open the cluster's data/],
+    [11, { image: 'hub:5000/walrus:v0.10.0@sha256:1' }, /0.10.0 cannot open the cluster's data/],
+    [10, { image: undefined, version: '0.9.0' }, /no version before 0.10.0/],
   ])('at level %d, %j is refused before any pod restarts', async (level, spec, message) => {
-    const world = await change('hub:5000/walrus:0.10.0', level, spec);
+    const world = await change('hub:5000/walrus:0.11.0', level, spec);
     expect(await world.listChanges()).toEqual([]);
     expect(world.condition('ConfigurationValid')).toMatch(message);
   });
 
   test.each([
-    ['before the upgrade is final', 'walrus:0.10.0', 9, 'walrus:0.9.0'],
-    ["in a company's own numbering", 'platform:0.3.0', 10, 'platform:0.3.1'],
+    ['before the upgrade is final', 'walrus:0.11.0', 10, 'walrus:0.10.0'],
+    ["in a company's own numbering", 'platform:0.3.0', 11, 'platform:0.3.1'],
   ])('is rolled out %s', async (_, from, level, image) => {
     const world = await change(from, level, { image });
     await world.settle('sea', SETTLE_MS);

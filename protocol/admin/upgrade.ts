@@ -2,7 +2,8 @@
  * How far an upgrade is while an earlier release leads the metadata. That leader knows no higher
  * feature level than its own, so it calls the upgrade final. The nodes' versions tell otherwise.
  */
-import { FEATURE_LEVEL_MAX } from '../../base/cluster/features.ts';
+import { FEATURE_LEVEL_MAX, FEATURE_LEVEL_MIN } from '../../base/cluster/features.ts';
+import { isOldestPeer, predatesOldestPeer } from '../../base/cluster/oldestPeer.ts';
 import type { UpgradeStatus } from './types.ts';
 
 interface VersionedNode {
@@ -12,11 +13,11 @@ interface VersionedNode {
 
 /**
  * Returns the highest feature level that a version understands, of those that this one knows.
- * Release 0.N added level N.
+ * @returns 0 for a version that is too old to run beside this one.
  */
 export function levelOfVersion(version: string): number {
-  const minor = /^0\.(\d+)\./.exec(version)?.[1];
-  return Math.min(Number(minor ?? FEATURE_LEVEL_MAX), FEATURE_LEVEL_MAX);
+  if (predatesOldestPeer(version)) return 0;
+  return isOldestPeer(version) ? FEATURE_LEVEL_MIN : FEATURE_LEVEL_MAX;
 }
 
 /**

@@ -120,7 +120,6 @@ export const fetch: Api<FetchRequest, FetchResponse> = {
   name: 'Fetch',
   minVersion: 1,
   maxVersion: 2,
-  downgrades: true,
   layout: {
     request:
       'u32 maxWaitMs, u32 minBytes, u32 maxBytes, list partitions (text topic, u32 partition, u64 offset), ' +

@@ -24,13 +24,10 @@ const RESPONSE = struct({
 });
 export type HeartbeatResponse = ValueOf<typeof RESPONSE>;
 
-export const heartbeat = {
-  ...apiOf({
-    apiKey: 38,
-    name: 'Heartbeat',
-    versions: { min: 0, max: 1 },
-    request: REQUEST,
-    response: RESPONSE,
-  }),
-  downgrades: true,
-};
+export const heartbeat = apiOf({
+  apiKey: 38,
+  name: 'Heartbeat',
+  versions: { min: 0, max: 1 },
+  request: REQUEST,
+  response: RESPONSE,
+});

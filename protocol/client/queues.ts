@@ -66,16 +66,13 @@ export const RECEIVE_RESPONSE = struct({
 });
 export type ReceiveResponse = ValueOf<typeof RECEIVE_RESPONSE>;
 
-export const receive = {
-  ...apiOf({
-    apiKey: 57,
-    name: 'Receive',
-    versions: { min: 0, max: 1 },
-    request: RECEIVE_REQUEST,
-    response: RECEIVE_RESPONSE,
-  }),
-  downgrades: true,
-};
+export const receive = apiOf({
+  apiKey: 57,
+  name: 'Receive',
+  versions: { min: 0, max: 1 },
+  request: RECEIVE_REQUEST,
+  response: RECEIVE_RESPONSE,
+});
 
 const ACKNOWLEDGEMENT = struct({
   lockId: text,
@@ -112,16 +109,13 @@ const ACKNOWLEDGE_RESPONSE = struct({
 });
 export type AcknowledgeResponse = ValueOf<typeof ACKNOWLEDGE_RESPONSE>;
 
-export const acknowledge = {
-  ...apiOf({
-    apiKey: 58,
-    name: 'Acknowledge',
-    versions: { min: 0, max: 1 },
-    request: ACKNOWLEDGE_REQUEST,
-    response: ACKNOWLEDGE_RESPONSE,
-  }),
-  downgrades: true,
-};
+export const acknowledge = apiOf({
+  apiKey: 58,
+  name: 'Acknowledge',
+  versions: { min: 0, max: 1 },
+  request: ACKNOWLEDGE_REQUEST,
+  response: ACKNOWLEDGE_RESPONSE,
+});
 
 export const listQueues = apiOf({
   apiKey: 59,
@@ -190,16 +184,13 @@ const QUEUE_DESCRIPTION = struct({
 });
 export type QueueDescription = ValueOf<typeof QUEUE_DESCRIPTION>;
 
-export const describeQueue = {
-  ...apiOf({
-    apiKey: 60,
-    name: 'DescribeQueue',
-    versions: { min: 0, max: 2 },
-    request: struct({ group: GROUP_NAME }),
-    response: QUEUE_DESCRIPTION,
-  }),
-  downgrades: true,
-};
+export const describeQueue = apiOf({
+  apiKey: 60,
+  name: 'DescribeQueue',
+  versions: { min: 0, max: 2 },
+  request: struct({ group: GROUP_NAME }),
+  response: QUEUE_DESCRIPTION,
+});
 
 const CONFIG_CHANGE = struct({ name: text, value: nullable(text) });
 export type GroupConfigChange = ValueOf<typeof CONFIG_CHANGE>;
@@ -214,21 +205,18 @@ const CONFIG_CONFLICT = struct({
 /** A config that a worker and an operator have set to different values. */
 export type ConfigConflict = ValueOf<typeof CONFIG_CONFLICT>;
 
-export const alterGroupConfigs = {
-  ...apiOf({
-    apiKey: 61,
-    name: 'AlterGroupConfigs',
-    versions: { min: 0, max: 1 },
-    request: struct({
-      group: GROUP_NAME,
-      changes: list(CONFIG_CHANGE),
-      /** A worker's value applies only if it differs from the last one that a worker has sent. */
-      isOfWorker: added(1, bool),
-    }),
-    response: struct({ conflicts: added(1, list(CONFIG_CONFLICT)) }),
+export const alterGroupConfigs = apiOf({
+  apiKey: 61,
+  name: 'AlterGroupConfigs',
+  versions: { min: 0, max: 1 },
+  request: struct({
+    group: GROUP_NAME,
+    changes: list(CONFIG_CHANGE),
+    /** A worker's value applies only if it differs from the last one that a worker has sent. */
+    isOfWorker: added(1, bool),
   }),
-  downgrades: true,
-};
+  response: struct({ conflicts: added(1, list(CONFIG_CONFLICT)) }),
+});
 
 const RESET_REQUEST = struct({
   ...QUEUE_NAME,

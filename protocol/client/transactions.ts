@@ -64,16 +64,13 @@ const STAGE = struct({
 export type StageOffsetsRequest = ValueOf<typeof STAGE>;
 
 /** Adds a group's offsets to the transaction, unless the member has to rejoin first. */
-export const stageOffsets = {
-  ...apiOf({
-    apiKey: 42,
-    name: 'StageOffsets',
-    versions: { min: 0, max: 1 },
-    request: STAGE,
-    response: struct({ isStaged: bool }),
-  }),
-  downgrades: true,
-};
+export const stageOffsets = apiOf({
+  apiKey: 42,
+  name: 'StageOffsets',
+  versions: { min: 0, max: 1 },
+  request: STAGE,
+  response: struct({ isStaged: bool }),
+});
 
 /** Commits, and returns the producer of the next transaction. */
 export const commitTransaction = apiOf({

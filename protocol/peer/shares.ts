@@ -34,7 +34,7 @@ const ACQUIRE_REQUEST = struct({
 });
 export type AcquireRequest = ValueOf<typeof ACQUIRE_REQUEST>;
 
-/** AcquireShares: locks the records that are available now. Version 1 needs feature level 10. */
+/** AcquireShares: locks the records that are available now. */
 export const ACQUIRE_SHARES = apiOf({
   apiKey: INTERNAL_API_KEY_MIN + 75,
   name: 'AcquireShares',
@@ -59,7 +59,7 @@ export const RESOLVE_SHARE = apiOf({
   response: FAILED_RESOLUTION,
 });
 
-/** ResolveListed: the same for only the records that a list has shown. From feature level 10. */
+/** ResolveListed: the same for only the records that a list has shown. */
 export const RESOLVE_LISTED = apiOf({
   apiKey: INTERNAL_API_KEY_MIN + 114,
   name: 'ResolveListed',
@@ -72,7 +72,7 @@ export const RESOLVE_LISTED = apiOf({
   response: FAILED_RESOLUTION,
 });
 
-/** UpcomingJobs: the earliest jobs that wait in a scheduled partition. From feature level 10. */
+/** UpcomingJobs: the earliest jobs that wait in a scheduled partition. */
 export const UPCOMING_JOBS = apiOf({
   apiKey: INTERNAL_API_KEY_MIN + 113,
   name: 'UpcomingJobs',

@@ -2,7 +2,6 @@
  * Keeps an emptied node in the cluster while fragile producers write through it or ask it for their
  * coordinator, or the members of its former groups may not know their new one (ADR 0450).
  */
-import { supports } from '../../../base/cluster/features.ts';
 import { orNull } from '../../../base/orNull.ts';
 import type { Clock } from '../../../base/system/clock.ts';
 import type { NodeId } from '../../../base/units.ts';
@@ -66,12 +65,10 @@ export class ProducerWaits {
   }
 
   async #ask(address: string, wait: Wait): Promise<void> {
-    const { rpc, metadata } = this.#options;
+    const { rpc } = this.#options;
     const [writers, seekers] = await Promise.all([
       orNull(rpc.call(address, COUNT_FRAGILE_PRODUCERS, null, REQUEST_TIMEOUT_MS)),
-      supports(metadata.state, 'coordinatorSeekers')
-        ? orNull(rpc.call(address, COUNT_COORDINATOR_SEEKERS, null, REQUEST_TIMEOUT_MS))
-        : { count: 0 },
+      orNull(rpc.call(address, COUNT_COORDINATOR_SEEKERS, null, REQUEST_TIMEOUT_MS)),
     ]);
     if (writers === null || seekers === null) return;
     if (writers.count > 0) wait.awaited = 'writers';

@@ -1,5 +1,4 @@
 /** Asks the nodes what the blocks of segments take. The metadata has only the bytes of records. */
-import { supports } from '../../../base/cluster/features.ts';
 import { isWalrusError } from '../../../base/errors.ts';
 import type { SegmentId } from '../../../base/units.ts';
 import { BLOCK_SIZES } from '../../../protocol/peer/committedSizes.ts';
@@ -8,7 +7,6 @@ import type { SegmentSize } from '../../state/commands.ts';
 import { registeredAddress } from '../../state/queries.ts';
 import type { Metadata, SegmentRecord } from '../../state/types.ts';
 import { replicaBytes } from '../../storage/geometry.ts';
-import { committedSizes } from '../retention/committedSizes.ts';
 
 const SIZES_TIMEOUT_MS = 1000;
 
@@ -18,10 +16,6 @@ export async function requestBlockSizes(
   metadata: Metadata,
   segments: readonly SegmentRecord[],
 ): Promise<ReadonlyMap<SegmentId, number>> {
-  if (!supports(metadata, 'blockSizes')) {
-    const sizes = await committedSizes(rpc, metadata, segments);
-    return new Map([...sizes].map(([id, sizeBytes]) => [id, estimateBlockBytes(sizeBytes)]));
-  }
   // Followers get their leader's batches, but a later copy can have smaller blocks.
   const questions = segments.flatMap(({ segmentId, state, leader, ensemble }) =>
     (state === 'SEALED' ? ensemble : [leader]).map((place) => ({ segmentId, place })),

@@ -3,7 +3,6 @@
  * its topic's replication factor. Temporary copies of moves, repairs and compaction do not count,
  * and neither do deleted replicas on a disk that is down: a team has no influence on them.
  */
-import { supports } from '../../../base/cluster/features.ts';
 import { inTurns, visitEach } from '../../../base/scheduling/sliced.ts';
 import type { Clock } from '../../../base/system/clock.ts';
 import type { SegmentId } from '../../../base/units.ts';
@@ -54,11 +53,10 @@ interface Report {
 export class PrefixUsage {
   readonly #options: PrefixUsageOptions;
   /** A partition is added up again only after one of its segments has changed. */
-  #sums = new WeakMap<PartitionRecord, PartitionSum>();
+  readonly #sums = new WeakMap<PartitionRecord, PartitionSum>();
   /** The blocks of sealed segments. A segment whose replicas change gets a new record. */
-  #measured = new WeakMap<SegmentRecord, number>();
+  readonly #measured = new WeakMap<SegmentRecord, number>();
   #reports: ReadonlyMap<SegmentId, Report> = new Map();
-  #isExact = false;
   #nextSealedAt = 0;
 
   constructor(options: PrefixUsageOptions) {
@@ -73,7 +71,6 @@ export class PrefixUsage {
 
   /** Calls must not overlap. */
   async measure(prefixes: readonly string[]): Promise<Measurement> {
-    this.#followFeatureLevel();
     const topics = await this.#findCovered(prefixes);
     const unsized = topics.flatMap(({ sums }) => sums.flatMap((sum) => sum.unsized));
     const requestedCount = await this.#requestSizes(unsized);
@@ -86,15 +83,6 @@ export class PrefixUsage {
       }
     }
     return { byPrefix, requestedCount };
-  }
-
-  /** Below the level, sizes are only estimates. */
-  #followFeatureLevel(): void {
-    const isExact = supports(this.#options.metadata.state, 'blockSizes');
-    if (isExact === this.#isExact) return;
-    this.#isExact = isExact;
-    this.#measured = new WeakMap();
-    this.#sums = new WeakMap();
   }
 
   async #findCovered(all: readonly string[]): Promise<readonly CoveredTopic[]> {

@@ -1,5 +1,4 @@
 /** Settles the dead records of one share partition: as dead letters, or as kept failures (Q3). */
-import { WalrusError } from '../../../base/errors.ts';
 import { sleep } from '../../../base/system/clock.ts';
 import { asWalrusError } from '../../log/append/appender.ts';
 import type { ServerContext } from '../../server/serverContext.ts';
@@ -7,7 +6,6 @@ import type { DeadLetterUser, ShareConfigs } from '../groups/groupConfigs.ts';
 import { type DeadLetters, type DeadRecord, deadRecordsOf } from './deadLetters.ts';
 import { BLOCKING } from './labels.ts';
 import type { ShareRules } from './outcomes.ts';
-import { keepableCountOf } from './pendingLimit.ts';
 import type { ShareLog } from './shareLog.ts';
 import type { HeldRange } from './heldRange.ts';
 import type { ShareWindow } from './shareWindow.ts';
@@ -48,7 +46,6 @@ export class FailureHandler {
       let isKept = target === '';
       if (isKept) warn('records of a queue without a dead-letter topic have failed', {});
       else if (await writer.store()) isKept = !(await this.#appendLetters(configs, dead));
-      if (isKept) dead.splice(this.#keepableCount());
       const blocks = isKept && mode === 'ordered';
       for (const { offset } of dead)
         window.edit(offset, offset + 1, (each) => settled(each, blocks));
@@ -61,14 +58,6 @@ export class FailureHandler {
     }
     this.isBusy = false;
     return true;
-  }
-
-  /** @throws {WalrusError} LIMIT_REACHED if no record can be kept, so that all wait. */
-  #keepableCount(): number {
-    const { context, writer } = this.#host;
-    const count = keepableCountOf(context.parts.metadata.state, writer.stored);
-    if (count > 0) return count;
-    throw new WalrusError('LIMIT_REACHED', 'The queue can keep no more failed records');
   }
 
   /** @returns false if their user may no longer write them, so the jobs stay listed as failed. */

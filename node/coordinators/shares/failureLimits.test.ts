@@ -1,8 +1,8 @@
 /** A queue stops delivering before it would forget a failed job. */
-import { expect, jest, test } from '@jest/globals';
+import { expect, test } from '@jest/globals';
 import { queuesBlocked } from '../../../doctor/findings/queues.ts';
 import { withFailedRanges } from '../../state/handlers/shareFailures.ts';
-import { MAX_FAILED_PER_SHARE, MAX_FAILED_RANGES_PER_SHARE } from '../../state/limits.ts';
+import { MAX_FAILED_RANGES_PER_SHARE } from '../../state/limits.ts';
 import { type ShareProgress, countRedrivable } from '../../state/shares.ts';
 import { TieredCluster } from '../../testing/tiering/tieredCluster.ts';
 import { blockedQueuesOf } from './blockedQueues.ts';
@@ -43,29 +43,5 @@ test('at the limit of ranges, no new job is delivered until they are discarded',
   });
   await world.run(2000);
   expect([done, findings(), countRedrivable(share())]).toEqual([[0, 1, 2], [], 0]);
-  client.abort();
-});
-
-test('below feature level 10, failed jobs beyond the limit wait for that level', async () => {
-  const kept = Array.from({ length: MAX_FAILED_PER_SHARE - 1 }, (_, at) => ({
-    offset: FIRST_FAILED + at,
-    deliveryCount: 1,
-    failedAtMs: 1,
-    reason: '',
-  }));
-  const { world, client, topic, share, findings } = await setUp(3, (each) => ({
-    ...each,
-    failures: { count: kept.length, kept },
-  }));
-  world.metadata.featureLevel = 9;
-  const raise = jest.spyOn(world.metadata, 'raiseFeatureLevel').mockReturnValue();
-  const queue = await world.wait(client.queue({ topic, group: 'q', concurrency: 3 }));
-  void queue.run((job) => job.reject());
-  await world.until(() => findings().some((each) => each.includes('delivers no new jobs')));
-  expect(countRedrivable(share())).toBe(MAX_FAILED_PER_SHARE);
-  raise.mockRestore();
-  world.metadata.featureLevel = 10;
-  await world.run(3000);
-  expect([countRedrivable(share()), share().pending]).toEqual([kept.length + 3, []]);
   client.abort();
 });

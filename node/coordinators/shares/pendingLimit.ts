@@ -2,10 +2,8 @@
  * How many unsettled and failed records a share partition may have. At either limit, it delivers
  * only retries.
  */
-import { supports } from '../../../base/cluster/features.ts';
 import type { LimitUsage } from '../../../protocol/admin/limits.ts';
 import { PENDING_COUNT_MAX } from '../../../protocol/client/queues.ts';
-import { keptCountMaxOf } from '../../state/handlers/shareFailures.ts';
 import {
   MAX_FAILED_RANGES_PER_SHARE,
   maxFailedRangesAt,
@@ -13,7 +11,7 @@ import {
   maxTopicWaitingJobsAt,
 } from '../../state/limits.ts';
 import { sizeOf } from '../../state/offsetRanges.ts';
-import { type ShareProgress, failedRangesIn, keptIn } from '../../state/shares.ts';
+import { type ShareProgress, failedRangesIn } from '../../state/shares.ts';
 import type { Metadata } from '../../state/types.ts';
 
 /** While half of the cluster's ranges are free. So one failing queue cannot starve the others. */
@@ -59,8 +57,6 @@ export function failedUsageOf(metadata: Metadata): LimitUsage {
  * Those that are pending may still add ranges. The cluster's limit spares partitions without any.
  */
 export function isFullOfFailures(metadata: Metadata, share: ShareProgress): boolean {
-  if (keepableCountOf(metadata, share) === 0)
-    return share.pending.flat().some(({ state }) => state === 'Dead');
   const ranges = failedRangesIn(share);
   if (ranges.length === 0) return false;
   return (
@@ -68,12 +64,6 @@ export function isFullOfFailures(metadata: Metadata, share: ShareProgress): bool
     metadata.shares.failedRangeCount >= maxFailedRangesAt(metadata) ||
     sizeOf(ranges) >= FAILED_COUNT_MAX
   );
-}
-
-/** How many more failed records can be kept. Below feature level 10, the others stay pending. */
-export function keepableCountOf(metadata: Metadata, share: ShareProgress): number {
-  if (supports(metadata, 'failedRanges')) return Infinity;
-  return Math.max(0, keptCountMaxOf(metadata, share) - keptIn(share).length);
 }
 
 function largestShare(

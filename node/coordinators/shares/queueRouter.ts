@@ -2,14 +2,13 @@
  * Serves a whole queue through any node. A receive takes records from one leader after the other.
  * It waits for all of them at once, but without locking: it could not cancel the slower ones.
  */
-import { supports } from '../../../base/cluster/features.ts';
 import { sleep } from '../../../base/system/clock.ts';
 import { WalrusError } from '../../../base/errors.ts';
 import { KeyedSemaphore } from '../../../base/scheduling/keyedSemaphore.ts';
 import { MIB, type NodeId } from '../../../base/units.ts';
 import { within } from '../../../base/scheduling/within.ts';
 import { APIS } from '../../../protocol/client/apis.ts';
-import { type Api, inVersion } from '../../../protocol/client/codec.ts';
+import type { Api } from '../../../protocol/client/codec.ts';
 import type {
   AcknowledgeRequest,
   AcknowledgeResponse,
@@ -119,7 +118,7 @@ export class QueueRouter {
       const leaders = this.#leadersOf(request);
       const result = await admit(() => this.#acquireFromAny(leaders, request, reservation));
       if (result === null) continue; // the next attempt waits for that memory
-      if (!Array.isArray(result)) return { ...result, mayPostpone: this.#hasJobQueues };
+      if (!Array.isArray(result)) return { ...result, mayPostpone: true };
       const leftMs = deadlineMs - clock.monotonicMs();
       const failure = result.find(
         ({ retriable }) => !retriable || (leftMs <= 0 && result.length === leaders.length),
@@ -135,15 +134,6 @@ export class QueueRouter {
       await reservation.until(clock, Math.ceil(leftMs), woken);
       clock.defer(() => permit.release()); // so that the next one sees what this one leaves
     }
-  }
-
-  get #hasJobQueues(): boolean {
-    return supports(this.#router.metadata, 'jobQueues');
-  }
-
-  /** Returns a request in the version that every node knows. */
-  #asSpoken<Request, Response>(api: Api<Request, Response>): Api<Request, Response> {
-    return this.#hasJobQueues ? api : inVersion(api, 0);
   }
 
   /**
@@ -184,12 +174,9 @@ export class QueueRouter {
       };
       const onLate = (late: ReceiveResponse): Promise<void> =>
         this.#acknowledgeAll(led, late, 'return');
-      const result = await this.#call(
-        led.leader,
-        this.#asSpoken(ACQUIRE_SHARES),
-        request,
-        onLate,
-      ).catch(asWalrusError);
+      const result = await this.#call(led.leader, ACQUIRE_SHARES, request, onLate).catch(
+        asWalrusError,
+      );
       if (result instanceof WalrusError) failures.push(result);
       else if (result.deliveries.length > 0) {
         if (await this.#hold(led, result, reservation)) return result;
@@ -288,7 +275,7 @@ export class QueueRouter {
    * @throws {WalrusError} GROUP_NOT_FOUND, PARTITION_NOT_FOUND; a retriable error.
    */
   acknowledge(request: AcknowledgeRequest): Promise<AcknowledgeResponse> {
-    return this.#callLeader(this.#asSpoken(APIS.Acknowledge), request);
+    return this.#callLeader(APIS.Acknowledge, request);
   }
 
   /** @throws {WalrusError} As `acknowledge`; OFFSET_OUT_OF_RANGE if the job is not pending. */

@@ -3,7 +3,6 @@
  */
 import { encodeUtf8 } from '../../../base/binary/bytes.ts';
 import { type Random, SeededRandom } from '../../../base/system/random.ts';
-import { supports } from '../../../base/cluster/features.ts';
 import { sleep } from '../../../base/system/clock.ts';
 import { isWalrusError } from '../../../base/errors.ts';
 import { ProposalBatcher } from '../../metadata/proposalBatcher.ts';
@@ -83,7 +82,6 @@ export class ShareStore {
 
   async #propose(updates: readonly Update[]): Promise<null[]> {
     const { metadata } = this.#context.parts;
-    const type = supports(metadata.state, 'jobQueues') ? 'UpdateJobs' : commandFor(updates);
     // The locks of Kafka's workers decide which leader every node advertises (Q5).
     const isOwn = !updates.some(
       (update) =>
@@ -91,7 +89,7 @@ export class ShareStore {
         update.added.some(({ state }) => state === 'InSession'),
     );
     try {
-      await metadata.propose({ type, updates }, { isOwn });
+      await metadata.propose({ type: 'UpdateJobs', updates }, { isOwn });
     } catch (error) {
       if (!isWalrusError(error)) this.#context.onBug(error); // `write` looks the outcome up
     }
@@ -108,12 +106,6 @@ export function withLockEnds(stored: ShareProgress, retryAtMs: number): PendingR
   const pending = stored.pending.flat();
   if (hasLockEnds(stored)) return pending;
   return pending.map((range) => (isLocked(range) ? { ...range, retryAtMs } : range));
-}
-
-/** Below feature level 10. */
-function commandFor(updates: readonly Update[]): 'UpdateShares' | 'UpdateSharesAndFailures' {
-  const hasFailures = updates.some((each) => each.failedCount + each.forgotten.length > 0);
-  return hasFailures ? 'UpdateSharesAndFailures' : 'UpdateShares';
 }
 
 function sizeBoundOf(update: Update): number {

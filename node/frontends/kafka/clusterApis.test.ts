@@ -201,7 +201,7 @@ test('UpdateFeatures finalizes an upgrade, and never downgrades', async () => {
 test('UpdateFeatures names the nodes that are behind while an earlier release leads', async () => {
   stage = await new KafkaCluster().start(0);
   await stage.cluster.run(3000);
-  const reported = { featureLevel: 9, featureLevelMax: 9, nodesBehind: [3], finalInMs: null };
+  const reported = { featureLevel: 10, featureLevelMax: 10, nodesBehind: [3], finalInMs: null };
   for (const { parts } of stage.cluster.machines) parts!.controller.levels.status = () => reported;
   const featureUpdates = [{ feature: 'walrus.version', maxVersionLevel: FEATURE_LEVEL_MAX }];
   const { errorMessage } = await stage.call(UpdateFeatures, { featureUpdates });

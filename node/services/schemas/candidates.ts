@@ -1,7 +1,6 @@
 /** Checks a submitted schema against the registry. It authorizes nothing but the references. */
 import { assertDefined } from '../../../base/assert.ts';
 import { bytesEqual } from '../../../base/binary/bytes.ts';
-import { supports } from '../../../base/cluster/features.ts';
 import { registryError } from '../../../base/schemas/errors.ts';
 import { CONTENT_DIGIT_COUNT } from '../../../base/schemas/engine.ts';
 import type {
@@ -91,13 +90,12 @@ export async function analyze(
  * A schema that is stored with a fingerprint of version 1 keeps it, and shares it with no other.
  */
 async function chooseFingerprint(
-  { table, metadata }: RegistryBackend,
+  { table }: RegistryBackend,
   { fingerprint, firstFingerprint, packed }: Analysis,
   analyzeStored: (packed: Uint8Array) => Promise<Analysis>,
 ): Promise<string> {
   const stored = table.findByFingerprint(firstFingerprint);
-  if (stored === undefined)
-    return supports(metadata, 'preciseSchemas') ? fingerprint : firstFingerprint;
+  if (stored === undefined) return fingerprint;
   const isSame =
     bytesEqual(stored.packed, packed) ||
     (await analyzeStored(stored.packed)).fingerprint === fingerprint;
@@ -112,12 +110,11 @@ async function chooseFingerprint(
  * @param access - null while ACLs are not enforced.
  */
 export function planRegistration(
-  { table, metadata }: RegistryBackend,
+  { table }: RegistryBackend,
   { content, textHash }: Candidate,
   access: SchemaAccess | null,
 ): Registration {
-  if (access === null || !supports(metadata, 'preciseSchemas'))
-    return { type: 'Register', content };
+  if (access === null) return { type: 'Register', content };
   const equal = table.listByFingerprint(content.fingerprint);
   const readable = equal.find(({ id }) => access.allowsId(table, id));
   const { guid = textHash, packed = content.packed } = readable ?? {};

@@ -1,5 +1,4 @@
 /** AlterSettings: the configs of a topic, or the defaults for all topics. */
-import { FEATURES, supports } from '../../../base/cluster/features.ts';
 import { isCompacted } from '../../../base/configs/cleanupPolicy.ts';
 import { whyNotSet } from '../../../base/configs/namedNumbers.ts';
 import { isConfigName } from '../../../base/configs/topicConfigs.ts';
@@ -60,8 +59,8 @@ export function checkTopicConfigs(configs: ConfigChanges, featureLevel: number):
     const names = Object.keys(configs).filter(isConfigName).join(', ');
     return tooEarly(names, EARLIER_FEATURES.topicConfigs, featureLevel);
   }
-  if (!supports({ featureLevel }, 'backupConfig') && 'backup.enable' in configs) {
-    return tooEarly('backup.enable', FEATURES.backupConfig, featureLevel);
+  if (!hadFeature({ featureLevel }, 'backupConfig') && 'backup.enable' in configs) {
+    return tooEarly('backup.enable', EARLIER_FEATURES.backupConfig, featureLevel);
   }
   for (const [name, value] of Object.entries(configs)) {
     const alias = aliasOf(name);

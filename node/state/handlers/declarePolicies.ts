@@ -1,8 +1,8 @@
 /** DeclarePolicies: a node's values of the settings that decide what the cluster keeps (C9). */
-import { supports } from '../../../base/cluster/features.ts';
 import { ACCESS_MODE, modeAfter } from '../accessMode.ts';
 import type { ApplyResult } from '../applyResult.ts';
 import type { CommandOf } from '../commands.ts';
+import { hadFeature } from '../earlierLevels.ts';
 import type { MutableMetadata } from '../mutableMetadata.ts';
 import { done, refuse } from '../result.ts';
 
@@ -17,7 +17,7 @@ export function declarePolicies(
   for (const { name, value } of values) declared.set(name, value);
   state.policies.set(nodeId, declared);
   const mode = values.findLast(({ name }) => name === ACCESS_MODE)?.value;
-  if (mode !== undefined && supports(state, 'accessModes'))
+  if (mode !== undefined && hadFeature(state, 'accessModes'))
     state.accessMode = modeAfter(state, nodeId, mode);
   return done();
 }

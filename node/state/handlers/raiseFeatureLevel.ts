@@ -1,10 +1,10 @@
 /** RaiseFeatureLevel: from now on the commands and formats of a higher level are used. */
 import { ANY } from '../../../base/access/access.ts';
 import { ANONYMOUS } from '../../../base/access/principals.ts';
-import { FEATURE_LEVEL_MAX, supports } from '../../../base/cluster/features.ts';
-import type { Feature } from '../../../base/cluster/features.ts';
+import { FEATURE_LEVEL_MAX } from '../../../base/cluster/features.ts';
 import type { ApplyResult } from '../applyResult.ts';
 import type { CommandOf, DiskBoot } from '../commands.ts';
+import { type EarlierFeature, hadFeature } from '../earlierLevels.ts';
 import type { MutableMetadata } from '../mutableMetadata.ts';
 import { done, refuse } from '../result.ts';
 import { adoptBackupConfig } from '../tiering/configs.ts';
@@ -31,8 +31,8 @@ export function raiseFeatureLevel(
     );
   }
   const before = { featureLevel: state.featureLevel };
-  const gains = (feature: Feature): boolean =>
-    supports(state, feature) && !supports(before, feature);
+  const gains = (feature: EarlierFeature): boolean =>
+    hadFeature(state, feature) && !hadFeature(before, feature);
   state.raiseFeatureLevel(level);
   if (gains('backupConfig')) adoptBackupConfig(state);
   if (gains('explicitAnonymousAcls')) keepAnonymousAccess(state);

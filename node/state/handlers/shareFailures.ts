@@ -1,5 +1,5 @@
 /** How an update changes the failed records of a share partition. */
-import { supports } from '../../../base/cluster/features.ts';
+import { hadFeature } from '../earlierLevels.ts';
 import { MAX_FAILED_PER_SHARE, maxFailedRecordsAt } from '../limits.ts';
 import { type OffsetRange, rangesOf, subtract, unite } from '../offsetRanges.ts';
 import {
@@ -12,7 +12,7 @@ import {
 import type { Metadata } from '../types.ts';
 
 /** How many failed records of a share partition can have their reasons at the moment. */
-export function keptCountMaxOf(metadata: Metadata, progress: ShareProgress): number {
+function keptCountMaxOf(metadata: Metadata, progress: ShareProgress): number {
   const freeCount = Math.max(0, maxFailedRecordsAt(metadata) - metadata.shares.keptCount);
   return Math.min(MAX_FAILED_PER_SHARE, keptIn(progress).length + freeCount);
 }
@@ -34,7 +34,7 @@ export function withFailures(
   const oldest = all.splice(0, Math.max(0, all.length - keptCountMaxOf(metadata, progress)));
   const count = (progress.failures?.count ?? 0) + failedCount;
   const next = { ...progress, failures: { count, kept: all } };
-  if (!supports(metadata, 'failedRanges')) return next;
+  if (!hadFeature(metadata, 'failedRanges')) return next;
   const removed = unite([...rangesOf([...renewed, ...gone]), ...forgottenRanges]);
   const older = rangesOf(oldest.map(({ offset }) => offset));
   return withFailedRanges(next, [...subtract(failedRangesIn(progress), removed), ...older]);

@@ -1,10 +1,10 @@
 /** AlterSubject, MoveSchemaIds and ReserveSchemaIds. */
 import { assertNever } from '../../../base/assert.ts';
-import { supports } from '../../../base/cluster/features.ts';
 import { SCHEMA_ID_MAX } from '../../../base/schemas/limits.ts';
 import type { CompatibilityPolicy } from '../../../base/schemas/types.ts';
 import type { ApplyResult } from '../applyResult.ts';
 import type { CommandOf } from '../commands.ts';
+import { hadFeature } from '../earlierLevels.ts';
 import type { MutableMetadata } from '../mutableMetadata.ts';
 import { accept, done, refuse } from '../result.ts';
 import { findProblem, selectDeleted } from './checks.ts';
@@ -62,7 +62,7 @@ function storeVersion(
   const { id, version } = stored;
   if (!schemas.schemas.has(id)) {
     schemas.addSchema({ id, owner, ...content });
-    const staysInRange = change.type === 'Import' && supports(state, 'schemaIdRanges');
+    const staysInRange = change.type === 'Import' && hadFeature(state, 'schemaIdRanges');
     if (!staysInRange) schemas.nextId = Math.max(schemas.nextId, id + 1);
   }
   const others = subject.versions.filter((each) => each.version !== version);

@@ -2,13 +2,13 @@
  * What makes a change of a subject invalid. The proposing node checks it too, since the result of a
  * command has no room for Confluent's error number.
  */
-import { needsLevelOf, supports } from '../../../base/cluster/features.ts';
 import { WalrusError } from '../../../base/errors.ts';
 import { registryError } from '../../../base/schemas/errors.ts';
 import { SCHEMA_ID_MAX } from '../../../base/schemas/limits.ts';
 import { subjectProblem } from '../../../base/schemas/subjects.ts';
 import { quoted } from '../../../base/text/quoting.ts';
 import { sizeText } from '../../../base/units.ts';
+import { hadFeature, neededLevelOf } from '../earlierLevels.ts';
 import type { CommandOf } from '../commands.ts';
 import { MAX_VERSIONS_PER_SUBJECT, maxSchemaBytesAt, maxUserSchemaBytesAt } from '../limits.ts';
 import type { Metadata } from '../types.ts';
@@ -30,8 +30,8 @@ export function findProblem(metadata: Metadata, command: Alteration): WalrusErro
   const { schemas } = metadata;
   const { subject, change } = command;
   const later = LATER_CHANGES[change.type];
-  if (later !== undefined && !supports(metadata, 'preciseSchemas'))
-    return new WalrusError('FEATURE_UNAVAILABLE', `${later} ${needsLevelOf('preciseSchemas')}`);
+  if (later !== undefined && !hadFeature(metadata, 'preciseSchemas'))
+    return new WalrusError('FEATURE_UNAVAILABLE', `${later} ${neededLevelOf('preciseSchemas')}`);
   const isSetting = !('content' in change) && change.type !== 'Delete';
   const invalid = isSetting && subject === GLOBAL ? null : subjectProblem(subject);
   if (invalid !== null) return registryError('InvalidSubject', `Invalid subject: ${invalid}`);

@@ -5,10 +5,10 @@
  */
 import { encodeUtf8 } from '../../../base/binary/bytes.ts';
 import { crc32c } from '../../../base/binary/crc32c.ts';
-import { supports } from '../../../base/cluster/features.ts';
 import { SCHEMA_ID_MAX } from '../../../base/schemas/limits.ts';
 import { topicOfSubject } from '../../../base/schemas/subjects.ts';
 import type { CommandOf } from '../commands.ts';
+import { hadFeature } from '../earlierLevels.ts';
 import type { Metadata } from '../types.ts';
 import type { Schemas } from './schemaTable.ts';
 
@@ -46,7 +46,7 @@ export function planMove(
 ): CommandOf<'MoveSchemaIds' | 'ReserveSchemaIds'> | null {
   const { schemas } = metadata;
   const fromId = schemas.nextId;
-  const canFall = supports(metadata, 'schemaIdRanges');
+  const canFall = hadFeature(metadata, 'schemaIdRanges');
   const distance = canFall ? Math.abs(fromId - foreignId) : fromId - foreignId;
   if (fromId >= FIRST_DRAWN_ID && (distance >= MARGIN_IDS || schemas.schemas.has(foreignId)))
     return null;

@@ -1,10 +1,10 @@
 /** How topic configs depend on the object store. */
-import { supports } from '../../../base/cluster/features.ts';
 import { isCompacted } from '../../../base/configs/cleanupPolicy.ts';
 import { asksForRemoteDeletion, withBackupChoice } from '../../../base/configs/tieringConfigs.ts';
 import { changedConfigs } from '../../../base/configs/storedConfigs.ts';
 import type { ConfigChanges, StoredConfigs } from '../../../base/configs/storedConfigs.ts';
 import type { ApplyResult } from '../applyResult.ts';
+import { hadFeature } from '../earlierLevels.ts';
 import type { MutableMetadata } from '../mutableMetadata.ts';
 import { topicConfigsOf } from '../queries.ts';
 import { done, refuse } from '../result.ts';
@@ -24,7 +24,7 @@ export function enableTiering(state: MutableMetadata): ApplyResult {
 /** Resetting the cluster's defaults must not stop its backups. */
 export function withTieringDefault(metadata: Metadata, defaults: StoredConfigs): StoredConfigs {
   if (!metadata.tiering.isEnabled) return defaults;
-  const backup = supports(metadata, 'backupConfig') && { 'backup.enable': 'true' };
+  const backup = hadFeature(metadata, 'backupConfig') && { 'backup.enable': 'true' };
   return { 'remote.storage.enable': 'true', ...backup, ...defaults };
 }
 

@@ -3,11 +3,11 @@
  * be copied to their keys. The topic then appears in one step, with all records and offsets.
  */
 import { assertDefined } from '../../../base/assert.ts';
-import { supports } from '../../../base/cluster/features.ts';
 import { withBackupChoice } from '../../../base/configs/tieringConfigs.ts';
 import type { Offset } from '../../../base/units.ts';
 import type { ApplyResult } from '../applyResult.ts';
 import type { Command, CommandOf, OpenPlan } from '../commands.ts';
+import { hadFeature } from '../earlierLevels.ts';
 import { commitOffsets } from '../handlers/commitOffsets.ts';
 import { checkPlans, whyNotCreated } from '../handlers/createTopic.ts';
 import { openSegment } from '../handlers/openPlan.ts';
@@ -177,7 +177,7 @@ function finish(
     topicId,
     replication,
     // The backup, or this command, may be from before the level.
-    configs: supports(state, 'backupConfig') ? withBackupChoice(configs) : configs,
+    configs: hadFeature(state, 'backupConfig') ? withBackupChoice(configs) : configs,
     createdAtMs: nowMs,
     partitions: staged.map((each, at) => partitionOf(each, restore.plan?.offsets[at]?.lowestValid)),
     requestedFactor: command.requestedFactor ?? undefined,
@@ -242,7 +242,7 @@ function restoreQueue(state: MutableMetadata, topic: MutableTopic, slice: QueueS
   });
   const share = { group, topic: topic.name, partition, expectedAt: state.lastApplied, writeId: '' };
   const isFailed = ({ state: stage, label }: PendingRange): boolean =>
-    stage === 'Dead' && label === FAILED_LABEL && supports(state, 'failedRanges');
+    stage === 'Dead' && label === FAILED_LABEL && hadFeature(state, 'failedRanges');
   const added = pending.filter((each) => !isFailed(each));
   const changes = { nextOffset, added, removed: [], failedCount, kept, forgotten: [] };
   const ofLevel10 = { forgottenRanges: [], waiting };

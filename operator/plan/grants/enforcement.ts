@@ -1,5 +1,5 @@
 /** What the nodes must know about grants, and whether they do. Pure. */
-import { supports } from '../../../base/cluster/features.ts';
+import { isBelowFloor } from '../../../base/cluster/features.ts';
 import type { Team } from '../../../base/cluster/teams.ts';
 import type { ClusterStatus } from '../../../protocol/admin/types.ts';
 import type { Judgement } from '../../api/conditions.ts';
@@ -42,8 +42,9 @@ function findLastJudgement({ metadata, status }: WalrusCluster): Judgement<'Gran
     : ['Unknown', 'NotReported', 'No metadata leader reports the quotas'];
 }
 
+/** Nodes of the previous release run at a lower level until their upgrade is final. */
 function supportsTeams({ featureLevel }: ClusterStatus): boolean {
-  return featureLevel !== undefined && supports({ featureLevel }, 'teams');
+  return featureLevel !== undefined && !isBelowFloor({ featureLevel });
 }
 
 function listTeams({ spec: { grants = [] } }: WalrusCluster): Team[] {

@@ -1,9 +1,8 @@
 /** The condition PortsClosed. It describes the pods as they run, not the spec. Pure. */
-import { levelOfVersion } from '../../../protocol/admin/upgrade.ts';
 import type { Judgement } from '../../api/conditions.ts';
-import { ENFORCING_LEVEL, hasAccessControl, wantedTls } from '../../api/security.ts';
+import { hasAccessControl, wantedTls } from '../../api/security.ts';
 import type { WalrusCluster } from '../../api/walrusCluster.ts';
-import type { Observed, PodView } from '../../observe/types.ts';
+import type { Observed } from '../../observe/types.ts';
 
 const COMING = 'A rolling restart closes it';
 
@@ -29,17 +28,9 @@ function peerPort({ cluster, pods }: Observed): OpenPort | null {
   return { reason: 'PeerPortOpen', message };
 }
 
-function adminApi({ pods, admin }: Observed): OpenPort | null {
-  const needsToken = ({ ordinal, access }: PodView): boolean => {
-    if (!access.hasAdminToken) return false;
-    // A node that does not respond serves nobody.
-    const version = admin.nodes.get(ordinal)?.version;
-    const isEarlier = version !== undefined && levelOfVersion(version) < ENFORCING_LEVEL;
-    return !isEarlier || access.mode === 'Enforced' || access.isAuthenticationRequired;
-  };
-  if (pods.every(needsToken)) return null;
-  const message = `The admin API needs no token. ${COMING}, with version 0.${ENFORCING_LEVEL}.0 or later`;
-  return { reason: 'AdminApiOpen', message };
+function adminApi({ pods }: Observed): OpenPort | null {
+  if (pods.every(({ access }) => access.hasAdminToken)) return null;
+  return { reason: 'AdminApiOpen', message: `The admin API needs no token. ${COMING}` };
 }
 
 function clientPort({ cluster, pods }: Observed): OpenPort | null {

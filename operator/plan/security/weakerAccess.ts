@@ -2,8 +2,6 @@
  * Decides whether nodes may start with less access control than their cluster remembers. Pure.
  * Earlier releases do not start with that setting, so it needs evidence that the image knows it.
  */
-import { levelOfVersion } from '../../../protocol/admin/upgrade.ts';
-import { ENFORCING_LEVEL } from '../../api/security.ts';
 import type { WalrusCluster } from '../../api/walrusCluster.ts';
 import { WEAKER_ACCESS_VARIABLE, imageOfPod, variableOf } from '../../desired/security.ts';
 import type { Desired } from '../../desired/types.ts';
@@ -19,7 +17,6 @@ export function allowsWeakerAccess(
   const { cluster, statefulSet, pods } = observed;
   const asksForAccess = asksForWeakerAccess(cluster);
   if (!asksForAccess && !asksForPlaintext(cluster)) return false;
-  if (version !== null && !knowsSetting(version)) return false;
   // A cluster that has never required TLS does not need the setting, so that takes evidence.
   if (version !== null && asksForAccess) return true;
   if (statefulSet === null) return false;
@@ -44,16 +41,12 @@ function asksForPlaintext({ spec }: WalrusCluster): boolean {
   return accessControl !== undefined && tls?.clients !== 'Required';
 }
 
-function knowsSetting(version: string): boolean {
-  return levelOfVersion(version.replace(/^v/, '')) >= ENFORCING_LEVEL;
-}
-
 /** Whether its node has refused to start without the setting, or would after a restart. */
 function needsSetting({ cluster, admin }: Observed, pod: PodView): boolean {
   const node = admin.nodes.get(pod.ordinal);
   const said = [pod.lastEnd?.words, node?.waitReason];
   if (said.some((words) => words?.includes(FLAG) === true)) return true;
-  return isLowered(cluster, pod) && node !== undefined && knowsSetting(node.version);
+  return isLowered(cluster, pod) && node !== undefined;
 }
 
 function isLowered(cluster: WalrusCluster, { access, tls }: PodView): boolean {
