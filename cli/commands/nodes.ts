@@ -67,7 +67,7 @@ export const nodeDecommission: CommandBody = {
     DISK_FULL: 'see `walrus node list`',
   },
   notes: [
-    'Clients keep working. New segments go to other nodes, and each replica is copied before it is deleted, or evicted if the object store has it. The empty node waits up to six minutes for producers that cannot retry safely, or twelve for transactional kafkajs producers. Then it leaves the cluster and idles until you stop it. To reuse it, give it an empty data directory.',
+    'Clients keep working. New segments go to other nodes, and each replica is copied before it is deleted, or evicted if the object store has it. The empty node waits up to six minutes for Kafka producers to move on. Then it leaves the cluster and idles until you stop it. To reuse it, give it an empty data directory.',
     'The decommission runs in the background and survives restarts. Rerun the command to see progress, or stop it with `walrus node cancel-decommission`.',
   ],
   async run(context) {

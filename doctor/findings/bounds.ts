@@ -49,7 +49,7 @@ const BOUNDS = {
   },
   FragileProducers: {
     what: 'removed a node that producers were still writing through',
-    why: 'A decommission waits six minutes for producers that cannot retry safely, so these may have lost or duplicated records. Set their metadata.max.age.ms to five minutes or less',
+    why: 'A decommission waits six minutes for Kafka producers. Those that cannot retry safely may have lost or duplicated records. Set their metadata.max.age.ms to five minutes or less',
     command: 'walrus cluster clients',
   },
   RunningJobs: {

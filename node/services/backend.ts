@@ -18,13 +18,10 @@ import { ShareSessions } from '../coordinators/shares/shareSessions.ts';
 import { Transactions } from '../coordinators/transactions/transactions.ts';
 import { AppendQueues } from '../log/append/appendQueues.ts';
 import { Appender } from '../log/append/appender.ts';
-import {
-  COUNT_COORDINATOR_SEEKERS,
-  COUNT_FRAGILE_PRODUCERS,
-} from '../../protocol/peer/nodeFacts.ts';
-import { FragileProducers } from '../log/append/fragileProducers.ts';
+import { COUNT_CLIENT_USES, COUNT_COORDINATOR_SEEKERS } from '../../protocol/peer/nodeFacts.ts';
 import { Handovers } from '../log/append/handovers.ts';
 import { serveLeaderProducers } from '../log/append/leaderProducers.ts';
+import { ProducerActivity } from '../log/append/producerActivity.ts';
 import { ProducerIds } from '../log/append/producerIds.ts';
 import { PutMerger } from '../log/append/putMerger.ts';
 import type { PutServices } from '../log/append/putProducer.ts';
@@ -58,10 +55,7 @@ export class Backend {
   readonly appender: Appender;
   readonly merger: PutMerger;
   readonly handovers: Handovers;
-  /** Those that can lose, duplicate or reorder records if their connection closes. */
-  readonly fragileProducers: FragileProducers;
-  /** Those that may ask any node that they know for their transaction's coordinator. */
-  readonly coordinatorSeekers: FragileProducers;
+  readonly producerActivity: ProducerActivity;
   readonly producerIds: ProducerIds;
   readonly fetcher: Fetcher;
   readonly offsets: OffsetLookup;
@@ -151,14 +145,11 @@ export class Backend {
     this.traffic = new ClusterTraffic(context);
     this.sizes = new TopicSizes(context);
     this.handovers = new Handovers(context, this.#queues);
-    this.fragileProducers = new FragileProducers(context.clock);
-    context.parts.rpc.handle(COUNT_FRAGILE_PRODUCERS, () => ({
-      count: this.fragileProducers.countActive() + Number(this.coordinator.isExpectedByMembers),
+    this.producerActivity = new ProducerActivity(clock);
+    parts.rpc.handle(COUNT_CLIENT_USES, () => ({
+      count: Number(this.producerActivity.isRecent) + Number(coordinator.isExpectedByMembers),
     }));
-    this.coordinatorSeekers = new FragileProducers(context.clock);
-    context.parts.rpc.handle(COUNT_COORDINATOR_SEEKERS, () => ({
-      count: this.coordinatorSeekers.countActive(),
-    }));
+    parts.rpc.handle(COUNT_COORDINATOR_SEEKERS, () => ({ count: 0 }));
     const deadLetters = new DeadLetters(context, this.appender, authorizer);
     this.shares = new LocalShares(reading, this.fetcher, this.offsets, deadLetters);
     this.shareSessions = new ShareSessions(this.shares);

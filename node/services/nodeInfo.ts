@@ -1,12 +1,10 @@
 /** What a front end may know without a principal: public facts, and hints for scheduling. */
-import { orNull } from '../../base/orNull.ts';
 import type { NodeId } from '../../base/units.ts';
 import type { BatchDrop, MissingTopic } from '../../protocol/admin/types.ts';
-import { COUNT_FRAGILE_PRODUCERS } from '../../protocol/peer/nodeFacts.ts';
 import type { ScramMath } from '../../protocol/scram.ts';
 import type { ProducerConnection } from '../log/append/handovers.ts';
 import { raisedFrameLimit } from '../log/append/recordLimit.ts';
-import type { FragileProducers } from '../log/append/fragileProducers.ts';
+import type { ProducerActivity } from '../log/append/producerActivity.ts';
 import type { LeaderMoves } from '../log/leaderMoves.ts';
 import type { IdlePartitions } from '../log/read/idlePartitions.ts';
 import type { PartitionName } from '../log/router.ts';
@@ -15,9 +13,6 @@ import type { Metadata } from '../state/types.ts';
 import type { Backend } from './backend.ts';
 import { hasStopped } from './replicaSets.ts';
 import { TopicIds } from './topicIds.ts';
-
-/** A Metadata response waits this long for a leaving node, and then lists it. */
-const LEAVING_TIMEOUT_MS = 2000;
 
 /** The part of the metadata that needs no ACL. */
 export type PublicMetadata = Pick<Metadata, 'nodes' | 'featureLevel' | 'topicDefaults' | 'config'>;
@@ -49,12 +44,8 @@ export class NodeInfo {
     return this.#backend.handovers.moves;
   }
 
-  get fragileProducers(): FragileProducers {
-    return this.#backend.fragileProducers;
-  }
-
-  get coordinatorSeekers(): FragileProducers {
-    return this.#backend.coordinatorSeekers;
+  get producerActivity(): ProducerActivity {
+    return this.#backend.producerActivity;
   }
 
   /** Empty if none is configured. */
@@ -102,19 +93,6 @@ export class NodeInfo {
     const address = this.metadata.nodes.get(nodeId as NodeId)?.peerAddress;
     if (address === undefined) return false;
     return transport.isRefusing?.(address) === true || Boolean(transport.problemOf?.(address));
-  }
-
-  /** Whether a node is being decommissioned, and clients can disconnect from it without harm. */
-  async isDispensable(nodeId: number): Promise<boolean> {
-    const { rpc, metadata } = this.#backend.context.parts;
-    const address = metadata.state.nodes.get(nodeId as NodeId)?.peerAddress;
-    if (address === undefined || !metadata.state.leavingNodes.has(nodeId as NodeId)) return false;
-    // The metadata leader coordinates transactions.
-    if (address === metadata.leaderAddress) return false;
-    const writers = await orNull(
-      rpc.call(address, COUNT_FRAGILE_PRODUCERS, null, LEAVING_TIMEOUT_MS),
-    );
-    return writers?.count === 0;
   }
 
   /** Whether this node's clients are better served by one that is well. */

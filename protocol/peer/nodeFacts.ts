@@ -40,15 +40,18 @@ export const NODE_HEAP = apiOf({
   response: struct({ heapBytes: u64 }),
 });
 
-/** CountFragileProducers: a decommission waits while this is above zero. */
-export const COUNT_FRAGILE_PRODUCERS = apiOf({
+/** CountClientUses: a decommission waits while this is above zero. */
+export const COUNT_CLIENT_USES = apiOf({
   apiKey: INTERNAL_API_KEY_MIN + 231,
-  name: 'CountFragileProducers',
+  name: 'CountClientUses',
   request: NOTHING,
   response: struct({ count: u32 }),
 });
 
-/** CountCoordinatorSeekers: the same for producers that ask any node for their coordinator. */
+/**
+ * CountCoordinatorSeekers: only 0.10.0 asks, and the count is zero. Without a response, its
+ * decommissions would wait for their bound. It goes when the floor is raised.
+ */
 export const COUNT_COORDINATOR_SEEKERS = apiOf({
   apiKey: INTERNAL_API_KEY_MIN + 232,
   name: 'CountCoordinatorSeekers',

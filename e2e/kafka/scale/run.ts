@@ -4,10 +4,7 @@
  */
 import path from 'node:path';
 import { connect } from '../../../client/index.ts';
-import {
-  PRODUCER_WAIT_MS_MAX,
-  SEEKER_REFRESHES,
-} from '../../../node/controller/placement/producerWaits.ts';
+import { PRODUCER_WAIT_MS_MAX } from '../../../node/controller/placement/producerWaits.ts';
 import { pause, waitFor } from '../../../scripts/tools/wait.ts';
 import type { Cluster } from '../../launcher/cluster.ts';
 import { untilLeft } from '../../chaos/longFaults.ts';
@@ -160,14 +157,14 @@ function listRedirectedFlows({ name, modes, redirected }: Library): Flow[] {
   );
 }
 
-/** Decommissions the added nodes together, to wait only once for kafkajs's refreshes. */
+/** Decommissions the added nodes together, to wait only once for the clients' refresh. */
 async function scaleIn(cluster: Cluster): Promise<Outcome> {
   const startMs = performance.now();
   const added = cluster.nodes.filter(({ nodeId }) => isAdded(nodeId));
   for (const { nodeId } of added)
     await cluster.insist('decommission a node', (admin) => admin.decommissionNode(nodeId));
   for (const node of added) {
-    await untilLeft(cluster, node.nodeId, SEEKER_REFRESHES * PRODUCER_WAIT_MS_MAX);
+    await untilLeft(cluster, node.nodeId, PRODUCER_WAIT_MS_MAX);
     await node.stop();
     cluster.retire(node);
   }

@@ -1,11 +1,13 @@
-/** An emptied node forwards until the Kafka producers that cannot retry safely have left it. */
+/** An emptied node forwards until no Kafka producer has written through it for a while. */
 import { expect, test } from '@jest/globals';
+import { SILENT } from '../../../base/system/log.ts';
 import { KAFKA_APIS } from '../../../protocol/kafka/messages/index.ts';
+import { COUNT_COORDINATOR_SEEKERS } from '../../../protocol/peer/nodeFacts.ts';
 import { stampProducer } from '../../../protocol/producerStamp.ts';
 import { keyedBatch } from '../../compaction/testing/keyedBatches.ts';
-import { PRODUCER_QUIET_MS } from '../../log/append/fragileProducers.ts';
+import { PRODUCER_QUIET_MS } from '../../log/append/producerActivity.ts';
+import { leaveInOrder } from '../../start/orderlyStop.ts';
 import { ConfiguredCluster } from '../../testing/configuredCluster.ts';
-import { SEEKER_REFRESHES } from './producerWaits.ts';
 
 const { ApiVersions, FindCoordinator, InitProducerId, Metadata, Produce } = KAFKA_APIS;
 const LOOKUP = { key: 'payments', keyType: 1 };
@@ -13,8 +15,8 @@ const WAIT_MS = 60_000;
 /** Enough for a node without producers to leave. */
 const LEAVE_MS = 10_000;
 
-/** Decommissions node 4 after a producer has written through it. */
-async function start(clientSoftwareName = 'kafkajs', isIdempotent = true) {
+/** Decommissions node 4, `quietMs` after a producer has written through it. */
+async function start(clientSoftwareName = 'kafkajs', isIdempotent = true, quietMs = 0) {
   const world = new ConfiguredCluster(4, {
     config: { metadataVoters: 3 },
     moves: { producerWaitMs: WAIT_MS },
@@ -33,22 +35,14 @@ async function start(clientSoftwareName = 'kafkajs', isIdempotent = true) {
   async function writeFor(durationMs: number) {
     for (let elapsedMs = 0; elapsedMs < durationMs; elapsedMs += 1000) {
       const records = keyedBatch([{ key: 'k', value: 'v' }]);
-      if (isIdempotent) stampProducer(records, identity, sequence++);
+      if (isIdempotent) stampProducer(records, identity, sequence);
       const topicData = [{ name, partitionData: [{ records }] }];
       const { responses } = await world.wait(
         client.call(Produce, 7, { acks: -1, timeoutMs: 5000, topicData }),
       );
-      expect(responses[0]!.partitionResponses[0]!.errorCode).toBe(0);
-      await world.run(1000);
-    }
-  }
-
-  /** Asks the leaving node for a transaction's coordinator, as kafkajs does for each request. */
-  async function seekFor(durationMs: number) {
-    for (let elapsedMs = 0; elapsedMs < durationMs; elapsedMs += 1000) {
-      expect(await world.wait(client.call(FindCoordinator, 2, LOOKUP))).toMatchObject({
-        errorCode: 0,
-      });
+      const stored = { errorCode: 0, baseOffset: sequence };
+      expect(responses[0]!.partitionResponses[0]).toMatchObject(stored);
+      sequence += 1;
       await world.run(1000);
     }
   }
@@ -64,15 +58,16 @@ async function start(clientSoftwareName = 'kafkajs', isIdempotent = true) {
   }
 
   await writeFor(1000);
+  await world.run(quietMs);
   await setLeaving(true);
   const listBounds = () => findLeader().parts!.bounds.recent;
   return {
     world,
+    name,
     machine,
     client,
     findLeader,
     writeFor,
-    seekFor,
     setLeaving,
     leavesWithin,
     listBounds,
@@ -81,6 +76,7 @@ async function start(clientSoftwareName = 'kafkajs', isIdempotent = true) {
 
 test.each([
   ['kafkajs', true],
+  ['kgo', true],
   ['apache-kafka-java', false],
 ])('a node stays until %s has moved on (idempotent: %s)', async (library, isIdempotent) => {
   const { writeFor, leavesWithin, listBounds } = await start(library, isIdempotent);
@@ -90,16 +86,47 @@ test.each([
   expect(listBounds()).toEqual([]);
 });
 
-test('a producer that retries safely does not delay the node', async () => {
-  const { leavesWithin } = await start('apache-kafka-java');
+test('a producer that is connected, but has been idle, does not delay the node', async () => {
+  const { leavesWithin } = await start('kafkajs', true, PRODUCER_QUIET_MS);
   expect(await leavesWithin(LEAVE_MS)).toBe(true);
 });
 
-test('the wait ends when the producer disconnects', async () => {
-  const { client, leavesWithin } = await start();
-  expect(await leavesWithin(LEAVE_MS)).toBe(false);
-  client.stream.destroy();
+test('lookups and rejected batches do not delay the node', async () => {
+  const { world, client, leavesWithin } = await start('', true, PRODUCER_QUIET_MS);
+  const records = keyedBatch([{ key: 'k', value: 'v' }]);
+  const topicData = [{ name: 'missing', partitionData: [{ records }] }];
+  const [lookup, , { responses }] = await world.wait(
+    Promise.all([
+      client.call(FindCoordinator, 2, LOOKUP),
+      client.call(Metadata, 6, { topics: null }),
+      client.call(Produce, 7, { acks: -1, timeoutMs: 5000, topicData }),
+    ]),
+  );
+  expect(lookup.errorCode).toBe(0);
+  expect(responses[0]!.partitionResponses[0]!.errorCode).not.toBe(0);
   expect(await leavesWithin(LEAVE_MS)).toBe(true);
+});
+
+test('writes through other nodes do not delay the node', async () => {
+  const { world, name, leavesWithin } = await start('kafkajs', true, PRODUCER_QUIET_MS);
+  const topicData = [
+    { name, partitionData: [{ records: keyedBatch([{ key: 'k', value: 'v' }]) }] },
+  ];
+  const { responses } = await world.via()(Produce, 7, { acks: -1, timeoutMs: 5000, topicData });
+  expect(responses[0]!.partitionResponses[0]!.errorCode).toBe(0);
+  expect(await leavesWithin(LEAVE_MS)).toBe(true);
+});
+
+test('a stop does not wait for producers', async () => {
+  const { world, machine, writeFor, setLeaving } = await start();
+  await setLeaving(false);
+  await writeFor(2000);
+  const clock = machine.clock!;
+  const startMs = clock.monotonicMs();
+  const server = world.clients.servers.get(machine)!;
+  const node = { clock, logger: SILENT, parts: machine.parts, server };
+  await world.wait(leaveInOrder(node, WAIT_MS));
+  expect(clock.monotonicMs() - startMs).toBeLessThan(LEAVE_MS);
 });
 
 test('the wait ends when the node dies', async () => {
@@ -128,55 +155,13 @@ test('the bound counts from the latest decommission, and doctor is told of it', 
   expect(listBounds()).toEqual(['FragileProducers']);
 });
 
-test('a node stays while kafkajs asks it for a coordinator, for a second refresh at most', async () => {
-  const { seekFor, leavesWithin, listBounds } = await start();
-  await seekFor(SEEKER_REFRESHES * WAIT_MS - 5000);
-  expect(await leavesWithin(0)).toBe(false);
-  expect(await leavesWithin(2 * LEAVE_MS)).toBe(true);
-  expect(listBounds()).toEqual([]);
-});
-
-test('a library that remembers its coordinator does not delay the node', async () => {
-  const { seekFor, leavesWithin } = await start('apache-kafka-java');
-  await seekFor(1000);
-  expect(await leavesWithin(LEAVE_MS)).toBe(true);
-});
-
-test('transactional kafkajs forgets a leaving node, but only after the last write', async () => {
-  const { world, machine, client, writeFor, seekFor, setLeaving, leavesWithin } = await start();
-  const seeker = world.connect(0);
-  const other = world.connect(0);
-  await world.wait(seeker.call(FindCoordinator, 2, LOOKUP));
-  const isListedFor = async (asker: typeof client) => {
-    const { brokers } = await world.wait(asker.call(Metadata, 6, { topics: null }));
-    return brokers.some(({ nodeId }) => nodeId === machine.nodeId);
-  };
-  await writeFor(LEAVE_MS);
-  expect(await isListedFor(seeker)).toBe(true);
-
-  await seekFor(PRODUCER_QUIET_MS);
-  expect(await isListedFor(seeker)).toBe(false);
-  expect(await isListedFor(client)).toBe(false);
-  expect(await isListedFor(other)).toBe(true);
-
-  await setLeaving(false);
-  await world.run(1000);
-  expect(await isListedFor(seeker)).toBe(true);
-
-  await setLeaving(true);
-  client.stream.destroy();
-  expect(await leavesWithin(LEAVE_MS)).toBe(true);
-});
-
-test('transactional kafkajs keeps a leaving node while that leads the metadata', async () => {
-  const { world, findLeader, setLeaving } = await start();
-  await setLeaving(false);
-  const leader = findLeader();
-  const seeker = world.connect(3);
-  await world.wait(seeker.call(FindCoordinator, 2, LOOKUP));
-  await setLeaving(true, leader);
-  await world.run(50);
-  const { brokers } = await world.wait(seeker.call(Metadata, 6, { topics: [] }));
-  expect(findLeader()).toBe(leader);
-  expect(brokers.map(({ nodeId }) => nodeId)).toContain(leader.nodeId);
+test('a metadata leader of 0.10.0 is told that nobody seeks a coordinator', async () => {
+  const { world, machine, findLeader } = await start();
+  const asked = findLeader().parts!.rpc.call(
+    machine.address,
+    COUNT_COORDINATOR_SEEKERS,
+    null,
+    2000,
+  );
+  expect(await world.wait(asked)).toEqual({ count: 0 });
 });

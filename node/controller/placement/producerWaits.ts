@@ -1,14 +1,11 @@
 /**
- * Keeps an emptied node in the cluster while fragile producers write through it or ask it for their
- * coordinator, or the members of its former groups may not know their new one (ADR 0450).
+ * Keeps an emptied node in the cluster while Kafka producers write through it, or the members of
+ * its former groups may not know their new coordinator (ADR 0450).
  */
 import { orNull } from '../../../base/orNull.ts';
 import type { Clock } from '../../../base/system/clock.ts';
 import type { NodeId } from '../../../base/units.ts';
-import {
-  COUNT_COORDINATOR_SEEKERS,
-  COUNT_FRAGILE_PRODUCERS,
-} from '../../../protocol/peer/nodeFacts.ts';
+import { COUNT_CLIENT_USES } from '../../../protocol/peer/nodeFacts.ts';
 import type { MetadataService } from '../../metadata/types.ts';
 import type { PeerRpc } from '../../peers/types.ts';
 import type { LeavingNode } from '../../state/types.ts';
@@ -16,8 +13,6 @@ import type { Sessions } from '../liveness/sessions.ts';
 
 /** By default, Kafka clients refresh their metadata every five minutes. */
 export const PRODUCER_WAIT_MS_MAX = 360_000;
-/** A producer moves its writes at one refresh, and forgets the node at the next. */
-export const SEEKER_REFRESHES = 2;
 const REQUEST_TIMEOUT_MS = 2000;
 
 export interface ProducerWaitsOptions {
@@ -30,7 +25,7 @@ export interface ProducerWaitsOptions {
 
 interface Wait {
   readonly sinceMs: number;
-  awaited: 'writers' | 'seekers' | 'nobody';
+  isUnused: boolean;
 }
 
 export class ProducerWaits {
@@ -52,12 +47,11 @@ export class ProducerWaits {
     if (leaving === undefined || node === undefined) return false;
     if (!sessions.isAlive(id)) return true;
     const nowMs = clock.monotonicMs();
-    const wait = this.#waits.get(leaving) ?? { sinceMs: nowMs, awaited: 'writers' };
+    const wait = this.#waits.get(leaving) ?? { sinceMs: nowMs, isUnused: false };
     this.#waits.set(leaving, wait);
-    if (wait.awaited === 'nobody') return true;
-    const refreshes = wait.awaited === 'seekers' ? SEEKER_REFRESHES : 1;
-    if (nowMs >= wait.sinceMs + refreshes * this.#waitMsMax) {
-      if (wait.awaited === 'writers') bounds.note('FragileProducers');
+    if (wait.isUnused) return true;
+    if (nowMs >= wait.sinceMs + this.#waitMsMax) {
+      bounds.note('FragileProducers');
       return true;
     }
     void this.#ask(node.peerAddress, wait);
@@ -66,12 +60,7 @@ export class ProducerWaits {
 
   async #ask(address: string, wait: Wait): Promise<void> {
     const { rpc } = this.#options;
-    const [writers, seekers] = await Promise.all([
-      orNull(rpc.call(address, COUNT_FRAGILE_PRODUCERS, null, REQUEST_TIMEOUT_MS)),
-      orNull(rpc.call(address, COUNT_COORDINATOR_SEEKERS, null, REQUEST_TIMEOUT_MS)),
-    ]);
-    if (writers === null || seekers === null) return;
-    if (writers.count > 0) wait.awaited = 'writers';
-    else wait.awaited = seekers.count > 0 ? 'seekers' : 'nobody';
+    const uses = await orNull(rpc.call(address, COUNT_CLIENT_USES, null, REQUEST_TIMEOUT_MS));
+    if (uses !== null) wait.isUnused = uses.count === 0;
   }
 }

@@ -8,6 +8,7 @@ import type { Principal } from '../../security/principal.ts';
 import type { Services } from '../../services/services.ts';
 import type { Producer } from '../../state/transactions.ts';
 import type { FetchSessionSlot } from './fetchSessionSlot.ts';
+import type { ClientQuirks } from './quirks/clientQuirks.ts';
 import type { RackRedirects } from './rackRedirects.ts';
 import type { FetchRedirects } from './redirects/fetchRedirects.ts';
 import type { ProduceRedirects } from './redirects/produceRedirects.ts';
@@ -19,8 +20,7 @@ const MESSAGE_LENGTH_MAX = 1000;
 export interface KafkaSessionState extends ProducerConnection {
   /** How the client wants to authenticate; null before it has said so. */
   mechanism: string | null;
-  /** Of the connection's first request. Libraries begin at 0 or 1. */
-  firstCorrelationId: number | null;
+  readonly quirks: ClientQuirks;
   /** Who has yet to repeat a commit, because it may have overtaken its records. */
   deferredCommit: Producer | null;
   readonly fetches: FetchSessionSlot;

@@ -8,12 +8,10 @@ import type { describeGroups as describeApi } from '../../../protocol/kafka/mess
 import type { findCoordinator as findApi } from '../../../protocol/kafka/messages/findCoordinator.ts';
 import type { listGroups as listApi } from '../../../protocol/kafka/messages/listGroups.ts';
 import type { DescribedMember } from '../../coordinators/groups/group.ts';
-import type { TransactionService } from '../../services/transactionService.ts';
 import { authorizedOperations } from './aclOperations.ts';
 import type { KafkaCall } from './call.ts';
 import { errorMessageOf } from './call.ts';
 import { groupFailureOf, inGroup } from './groupCall.ts';
-import { identifyLibrary } from './redirects/clientLibrary.ts';
 
 const K = KAFKA_ERROR;
 const NOBODY = { nodeId: -1, host: '', port: -1 };
@@ -45,7 +43,7 @@ function coordinatorOf(name: string, keyType: number, call: KafkaCall): Found {
   try {
     const found = isGroup
       ? services.groups.view(principal, name).coordinator()
-      : findTransactionCoordinator(name, call);
+      : services.transactions.coordinator(principal, name);
     const address = parseAddress(found?.address ?? '');
     if (found === null || address === undefined)
       return { ...NOBODY, errorCode: K.COORDINATOR_NOT_AVAILABLE };
@@ -57,16 +55,6 @@ function coordinatorOf(name: string, keyType: number, call: KafkaCall): Found {
       errorMessage: errorMessageOf(error),
     };
   }
-}
-
-/** kafkajs, which gives no library name, asks again for each request (ADR 0450). */
-function findTransactionCoordinator(
-  transactionalId: string,
-  { services, principal, session }: KafkaCall,
-): ReturnType<TransactionService['coordinator']> {
-  const found = services.transactions.coordinator(principal, transactionalId);
-  if (identifyLibrary(principal) === null) services.node.coordinatorSeekers.noteUse(session);
-  return found;
 }
 
 /** Clients query all nodes: each names the groups that it coordinates. */

@@ -24,6 +24,7 @@ import { noteDroppedRequest, noteLateRequest } from './droppedRequests.ts';
 import { FetchSessionSlot } from './fetchSessionSlot.ts';
 import { HANDSHAKE_GRACE_MS, Handshake } from './handshake.ts';
 import { LATE_READ_MS_MAX, isFrameLostIfDropped, isLostIfDropped } from './lateRequests.ts';
+import { ClientQuirks } from './quirks/clientQuirks.ts';
 import { RackRedirects } from './rackRedirects.ts';
 import { FetchRedirects } from './redirects/fetchRedirects.ts';
 import { ProduceRedirects } from './redirects/produceRedirects.ts';
@@ -103,7 +104,7 @@ export class KafkaSession implements StreamHandlers {
     this.#handshake = new Handshake(clock, principal.authenticator);
     this.#state = {
       mechanism: null,
-      firstCorrelationId: null,
+      quirks: new ClientQuirks(),
       deferredCommit: null,
       fetches: new FetchSessionSlot(services),
       redirects: new RackRedirects(services, principal),
@@ -293,7 +294,7 @@ export class KafkaSession implements StreamHandlers {
     if (
       this.#isStopping &&
       !isOfHandshake &&
-      !(this.#needsLateReads && isFrameLostIfDropped(frame))
+      !(this.#needsLateReads && isFrameLostIfDropped(frame, this.#state.quirks))
     ) {
       noteLateRequest(frame, { services: this.#services, principal: this.#principal });
       this.#sendAway();
@@ -350,9 +351,9 @@ export class KafkaSession implements StreamHandlers {
       const isAlone = received.served.isConcurrent?.(received.request, this.#services) !== true;
       if (this.#mustWait(received, isAlone)) return false;
       this.#principal.setClientId(received.header.clientId);
-      this.#state.firstCorrelationId ??= received.header.correlationId;
+      this.#state.quirks.noteRequest(received.served.name, received.header, received.request);
       this.#checkConnection(received.served);
-      this.#needsLateReads ||= isLostIfDropped(received);
+      this.#needsLateReads ||= isLostIfDropped(received, this.#state.quirks);
       this.#isAlone = isAlone;
       this.#servedCount += 1;
       entry.frame = NOTHING;

@@ -4,35 +4,24 @@
  */
 import type { RequestOf } from '../../../protocol/kafka/api.ts';
 import type { produce as api } from '../../../protocol/kafka/messages/produce.ts';
-import {
-  BATCH_HEADER_BYTES,
-  producerEpochOf,
-  producerIdOf,
-} from '../../../protocol/recordBatch.ts';
+import type { ClientQuirks } from './quirks/clientQuirks.ts';
 import { tryReceive } from './requests.ts';
 import type { ReceivedRequest } from './requests.ts';
 
 /** How long a connection is read after its last response, unless the client closes it. */
 export const LATE_READ_MS_MAX = 2000;
-const KAFKAJS_PRODUCE_VERSION = 7;
 
-/**
- * Whether a request's records may be lost if it is dropped. Nobody retries `acks=0`. The retry of
- * kafkajs leaves out a partition if its new leader has responded to the same `send()`.
- */
-export function isLostIfDropped({ header, served, request }: ReceivedRequest): boolean {
+/** Whether a request's records may be lost if it is dropped. Nobody retries `acks=0`. */
+export function isLostIfDropped(
+  { served, request }: ReceivedRequest,
+  quirks: ClientQuirks,
+): boolean {
   if (served.name !== 'Produce') return false;
-  const { acks, topicData } = request as RequestOf<typeof api>;
-  if (acks === 0) return true;
-  if (header.version !== KAFKAJS_PRODUCE_VERSION) return false;
-  const batch = topicData[0]?.partitionData[0]?.records ?? null;
-  if (batch === null || batch.length < BATCH_HEADER_BYTES) return false;
-  // Without a producer id, the other clients of that version write the epoch as -1.
-  return producerIdOf(batch) < 0 && producerEpochOf(batch) === 0;
+  return (request as RequestOf<typeof api>).acks === 0 || quirks.has('losesUnansweredBatches');
 }
 
 /** The same for a request that is not decoded yet. */
-export function isFrameLostIfDropped(frame: Uint8Array): boolean {
+export function isFrameLostIfDropped(frame: Uint8Array, quirks: ClientQuirks): boolean {
   const received = tryReceive(frame);
-  return received !== null && isLostIfDropped(received);
+  return received !== null && isLostIfDropped(received, quirks);
 }

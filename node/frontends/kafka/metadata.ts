@@ -12,7 +12,6 @@ import { authorizedOperations } from './aclOperations.ts';
 import { autoCreateTopics } from './autoCreate.ts';
 import { failureOf } from './call.ts';
 import type { KafkaCall } from './call.ts';
-import { identifyLibrary } from './redirects/clientLibrary.ts';
 
 type Request = RequestOf<typeof api>;
 type Response = ResponseOf<typeof api>;
@@ -37,7 +36,6 @@ export async function metadata(request: Request, call: KafkaCall): Promise<Respo
       ? { views: services.topics.list(principal), failed: [] }
       : await resolve(wanted, request, call);
   const { brokers, aliveIds } = await brokersOf(call);
-  const dispensable = await findDispensable(brokers, call);
   const topics = views.map((view): Topic => {
     const layout = view.layout();
     if (layout === undefined) return missingTopic(view.name);
@@ -48,7 +46,7 @@ export async function metadata(request: Request, call: KafkaCall): Promise<Respo
       }),
     };
   });
-  const listed = withoutUnfit(brokers, topics, dispensable, call);
+  const listed = withoutUnfit(brokers, topics, call);
   return {
     brokers: listed,
     ...clusterOf(request, listed, call),
@@ -57,31 +55,16 @@ export async function metadata(request: Request, call: KafkaCall): Promise<Respo
   };
 }
 
-/**
- * kafkajs asks any listed broker for its transaction's coordinator, so a node is omitted before it
- * leaves. kafkajs then disconnects from it, which must not cut off a write (ADR 0450).
- */
-async function findDispensable(
-  brokers: readonly Broker[],
-  { services: { node }, session }: KafkaCall,
-): Promise<readonly number[]> {
-  if (!node.coordinatorSeekers.has(session)) return [];
-  const ids = brokers.map(({ nodeId }) => nodeId);
-  const answers = await Promise.all(ids.map((id) => node.isDispensable(id)));
-  return ids.filter((_, index) => answers[index]);
-}
-
 /** Clients send some requests to any listed broker. */
 function withoutUnfit(
   brokers: readonly Broker[],
   topics: readonly Topic[],
-  dispensable: readonly number[],
   { services }: KafkaCall,
 ): readonly Broker[] {
   const leads = (nodeId: number): boolean =>
     topics.some(({ partitions = [] }) => partitions.some(({ leaderId }) => leaderId === nodeId));
   const isUnfit = (id: number): boolean =>
-    services.node.isDegraded(id) || services.node.hasStopped(id) || dispensable.includes(id);
+    services.node.isDegraded(id) || services.node.hasStopped(id);
   const kept = brokers.filter(({ nodeId }) => !isUnfit(nodeId) || leads(nodeId));
   return kept.length > 0 ? kept : brokers;
 }
@@ -232,7 +215,7 @@ function topicOf(
  * A newer epoch makes librdkafka queue a validation for the leader. If that node has crashed and
  * then leaves the list of brokers, the consumer can deadlock (ADR 0480).
  */
-function hidesEpochOf(leaderId: number | null, { services, principal }: KafkaCall): boolean {
-  if (leaderId === null || identifyLibrary(principal) !== 'librdkafka') return false;
+function hidesEpochOf(leaderId: number | null, { services, session }: KafkaCall): boolean {
+  if (leaderId === null || !session.quirks.has('deadlocksOnDeadLeader')) return false;
   return services.node.isUnreachable(leaderId);
 }

@@ -18,7 +18,6 @@ import type { Services } from '../../services/services.ts';
 import { failureOf } from './call.ts';
 import type { KafkaCall } from './call.ts';
 import { noteDroppedBatch } from './droppedBatches.ts';
-import { identifyLibrary } from './redirects/clientLibrary.ts';
 import { type BatchSequence, readSequence } from './redirects/produceRedirects.ts';
 import { claimOf } from './transactions.ts';
 
@@ -190,8 +189,7 @@ function rejectIfMoved(write: Write, { request, call }: Writing): Partition | nu
 
 function acknowledge(write: Write, produced: Produced, call: KafkaCall): Partition {
   const response = stored(write.partition, produced);
-  if (write.sequence === null || identifyLibrary(call.principal) === null)
-    call.services.node.fragileProducers.noteUse(call.session);
+  call.services.node.producerActivity.noteStoredBatch();
   if (write.sequence !== null) return response;
   const move = call.session.produceRedirects.findAnnouncement(write, call);
   return move === null ? response : { ...response, currentLeader: move.currentLeader };

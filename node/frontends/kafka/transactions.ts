@@ -9,7 +9,6 @@ import { failureOf } from './call.ts';
 import type { KafkaCall } from './call.ts';
 import { inGroup, withCodes } from './groupCall.ts';
 import { codeOf, offsetsIn } from './groupOffsets.ts';
-import { mayOvertake } from './overtakingCommits.ts';
 
 type Apis = typeof KAFKA_APIS;
 
@@ -99,7 +98,8 @@ export async function endTxn(
   const claim = claimOf(request, call);
   const isRepeated = session.deferredCommit !== null && isSame(session.deferredCommit, claim);
   session.deferredCommit = null;
-  if (request.committed && !isRepeated && mayOvertake(call)) {
+  // A commit does not show that it has overtaken its records, but a retry follows them (ADR 0221).
+  if (request.committed && !isRepeated && session.quirks.has('commitsBeforeRecords')) {
     session.deferredCommit = { producerId: claim.producerId, producerEpoch: claim.producerEpoch };
     return { errorCode: K.CONCURRENT_TRANSACTIONS };
   }

@@ -1,10 +1,9 @@
 /**
  * Sends a producer to a partition's new leader, once per move (O9, ADR 0450). One per connection.
  *
- * Batches with sequence numbers get an error: any other would be overtaken before its retry.
- * franz-go gets none, since it alone can use sequence numbers without retrying. For other batches,
- * librdkafka takes the new leader from a successful response, if it knows that node. No response
- * has an address: a proxy may rewrite only those in Metadata.
+ * Batches with sequence numbers get an error: any other would be overtaken before its retry. For
+ * other batches, a successful response names the new leader. Both need a library that is known to
+ * follow (`quirkTable.ts`). No response has an address: a proxy may rewrite only those in Metadata.
  */
 import {
   BATCH_HEADER_BYTES,
@@ -19,9 +18,8 @@ import type { Tenure } from '../../../log/append/leaderHistory.ts';
 import type { Move } from '../../../log/leaderMoves.ts';
 import type { PartitionName } from '../../../log/router.ts';
 import { sequenceAfter } from '../../../replication/producerEntry.ts';
-import type { Principal } from '../../../security/principal.ts';
 import type { Services } from '../../../services/services.ts';
-import { identifyLibrary } from './clientLibrary.ts';
+import type { ClientQuirks } from '../quirks/clientQuirks.ts';
 
 /** The first version of Produce whose response can name a leader (KIP-951). */
 const FIRST_WITH_LEADER = 10;
@@ -29,8 +27,7 @@ const FIRST_WITH_LEADER = 10;
 /** What redirects need of a `KafkaCall`, whose session holds them. */
 interface RedirectCall {
   readonly services: Services;
-  readonly principal: Principal;
-  readonly session: ProducerConnection;
+  readonly session: ProducerConnection & { readonly quirks: ClientQuirks };
   readonly version: number;
 }
 
@@ -67,7 +64,7 @@ export class ProduceRedirects {
    */
   findRejection(name: PartitionName, batch: BatchSequence, call: RedirectCall): Move | null {
     const move = call.services.node.moves.find(name);
-    if (move === null || !needsRejection(call)) return null;
+    if (move === null || !call.session.quirks.has('followsRejection')) return null;
     const previous = this.#rejected.get(move.tenure);
     const isRejected = previous === undefined || (previous !== null && follows(batch, previous));
     this.#rejected.set(move.tenure, isRejected ? batch : null);
@@ -96,7 +93,7 @@ export class ProduceRedirects {
    */
   excusesGap(name: PartitionName, batch: BatchSequence, call: RedirectCall): boolean {
     const tenure = call.services.node.moves.findRecentTenure(name);
-    if (tenure === null || identifyLibrary(call.principal) !== 'java') return false;
+    if (tenure === null || !call.session.quirks.has('overtakesForwardedBatches')) return false;
     const highest = this.#excused.get(tenure);
     if (highest !== undefined && isSameProducer(batch, highest) && batch.first <= highest.first)
       return false;
@@ -105,14 +102,8 @@ export class ProduceRedirects {
   }
 }
 
-/** The field is tagged, and @platformatic/kafka 1.x cannot skip such fields. */
-function readsAnnouncements(call: RedirectCall): boolean {
-  return call.version >= FIRST_WITH_LEADER && identifyLibrary(call.principal) === 'librdkafka';
-}
-
-function needsRejection(call: RedirectCall): boolean {
-  const library = identifyLibrary(call.principal);
-  return library === 'java' || library === 'librdkafka';
+function readsAnnouncements({ version, session }: RedirectCall): boolean {
+  return version >= FIRST_WITH_LEADER && session.quirks.has('followsAnnouncement');
 }
 
 function isSameProducer(a: BatchSequence, b: BatchSequence): boolean {
