@@ -34,26 +34,21 @@ test('an installed package starts on the versions of Node.js that package.json n
   const { engines } = JSON.parse(manifest) as { engines: { node: string } };
   const oldest = engines.node.replace('>=', '');
   expect(startOn(oldest)).toBe('started\n');
-  const major = Number.parseInt(oldest, 10);
+  const [major = 0, minor = 0] = oldest.split('.').map(Number);
   expect(startOn(`${major + 2}.0.0`)).toBe('started\n');
-  const older = `${major - 1}.9.9`;
-  expect(startOn(older)).toBe(
-    `walrus: Node.js ${major} or newer is needed, and this is v${older}\n`,
-  );
-  expect(startOn('20.20.2')).toContain('or newer is needed, and this is v20.20.2\n');
+  for (const older of [`${major}.${minor - 1}.9`, `${major - 1}.99.0`, '20.20.2']) {
+    expect(startOn(older)).toBe(
+      `walrus: Node.js ${major}.${minor} or newer is needed, and this is v${older}\n`,
+    );
+  }
 });
 
 test('a package without compiled code says how to get it', () => {
   fs.rmSync(path.join(folder, 'dist'), { recursive: true });
-  expect(startOn('26.0.0')).toContain('npm install --ignore-scripts=false');
+  expect(startOn(process.versions.node)).toContain('npm install --ignore-scripts=false');
 });
 
-test('a checkout asks for npm install instead of a newer Node.js, and then uses what it brings', () => {
+test('a checkout starts from its source', () => {
   fs.writeFileSync(path.join(folder, 'cli', 'main.ts'), 'console.log("from source")');
-  expect(startOn('24.20.0')).toBe(
-    'walrus: a checkout runs on its own pinned Node.js: run npm install first\n',
-  );
-  fs.mkdirSync(path.join(folder, 'node_modules', '.bin'), { recursive: true });
-  fs.symlinkSync(process.execPath, path.join(folder, 'node_modules', '.bin', 'node'));
-  expect(startOn('24.20.0')).toBe('from source\n');
+  expect(startOn(process.versions.node)).toBe('from source\n');
 });

@@ -1,10 +1,7 @@
 #!/usr/bin/env node
 // Starts `walrus`: the compiled JavaScript of a package, or the TypeScript of a checkout. Plain
-// JavaScript for any Node: in a checkout an older one hands over to the Node that npm has installed
-// there.
-import { spawn } from 'node:child_process';
+// JavaScript, so that an older Node.js gets as far as the error about its version.
 import { existsSync } from 'node:fs';
-import { constants } from 'node:os';
 import module from 'node:module';
 import path from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
@@ -19,6 +16,7 @@ const isCheckout = existsSync(source);
 const main = isCheckout ? source : path.join(root, 'dist', 'cli', `${entry}.js`);
 /** As in `engines` of package.json. */
 const NODE_MAJOR_MIN = 26;
+const NODE_MINOR_MIN = 14;
 const READ_MANY_BYTES = ['consume', 'bench'];
 const MOVE_MANY_BYTES = ['node', 'dev-node', ...READ_MANY_BYTES];
 
@@ -27,33 +25,16 @@ function fail(message) {
   process.exit(1);
 }
 
-function runNewer(newer) {
-  const child = spawn(newer, process.argv.slice(1), { stdio: 'inherit' });
-  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) {
-    process.on(signal, () => {
-      if (signal !== 'SIGINT' || !process.stdin.isTTY) child.kill(signal);
-    });
-  }
-  child.on('exit', (code, signal) => {
-    process.exit(signal === null ? (code ?? 1) : 128 + (constants.signals[signal] ?? 0));
-  });
-}
-
-if (Number.parseInt(process.versions.node, 10) < NODE_MAJOR_MIN) {
-  const newer = path.join(
-    root,
-    'node_modules',
-    process.platform === 'win32' ? 'node/bin/node.exe' : '.bin/node',
-  );
-  if (isCheckout && existsSync(newer)) runNewer(newer);
-  else if (isCheckout) fail('a checkout runs on its own pinned Node.js: run npm install first');
-  else fail(`Node.js ${NODE_MAJOR_MIN} or newer is needed, and this is ${process.version}`);
+const [major, minor] = process.versions.node.split('.').map(Number);
+if (major < NODE_MAJOR_MIN || (major === NODE_MAJOR_MIN && minor < NODE_MINOR_MIN)) {
+  const needed = `${NODE_MAJOR_MIN}.${NODE_MINOR_MIN}`;
+  fail(`Node.js ${needed} or newer is needed, and this is ${process.version}`);
 } else if (!existsSync(main)) {
   fail('its compiled code is missing; install it again with npm install --ignore-scripts=false');
 } else {
   // V8 collects the garbage of the whole heap whenever buffers have taken another 64 MiB, which is
   // several times a second under load (nodejs/node#61967). Node.js 26 has this option off.
-  if (MOVE_MANY_BYTES.includes(process.argv[2]) && process.versions.node.startsWith('26.'))
+  if (MOVE_MANY_BYTES.includes(process.argv[2]) && major === 26)
     v8.setFlagsFromString('--external-memory-accounted-in-global-limit');
   // A reader's heap is small. After a full collection, V8 may set a limit that the next few
   // responses exceed, and then collects everything again and again. That halves the rate.

@@ -44,7 +44,9 @@ export interface Deserializers<Value = unknown, Key = unknown> {
 export function isPromise(value: unknown): value is PromiseLike<unknown> {
   return (
     typeof value === 'object' &&
-    typeof (value as Partial<PromiseLike<unknown>> | null)?.then === 'function'
+    value !== null &&
+    'then' in value &&
+    typeof value.then === 'function'
   );
 }
 

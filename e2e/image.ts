@@ -7,8 +7,8 @@ import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { SOFTWARE_VERSION } from '../base/version.ts';
-import { thisMachine } from '../scripts/image/base.ts';
 import { buildImage } from '../scripts/image/build.ts';
+import { pinnedBase } from '../scripts/image/pinnedNode.ts';
 import { cacheRoot } from '../scripts/tools/cache.ts';
 import { LocalCluster } from './kube/cluster.ts';
 import type { KubeCluster } from './kube/cluster.ts';
@@ -25,7 +25,7 @@ function sourceHash(): string {
   const given = fs.readFileSync(path.join(ROOT, '.dockerignore'), 'utf8').matchAll(/^!(.+)$/gm);
   const patterns = [...given].map(([, pattern = '']) => pattern);
   const files = fs.globSync(patterns, { cwd: ROOT }).flatMap(filesAt).sort();
-  const hash = createHash('sha256').update(process.version);
+  const hash = createHash('sha256');
   for (const name of files.filter((file) => !file.endsWith('.test.ts')))
     hash.update(`\0${name}\0`).update(fs.readFileSync(path.join(ROOT, name)));
   return hash.digest('hex').slice(0, 12);
@@ -57,7 +57,7 @@ export async function loadSuiteImage(cluster: KubeCluster): Promise<string> {
   const out = path.join(cacheRoot(process.env), `image-${hash}.tar`);
   if (!fs.existsSync(out)) {
     removeUnusedArchives(path.dirname(out));
-    await buildImage({ root: ROOT, base: thisMachine(), out, name, version: VERSION });
+    await buildImage({ root: ROOT, base: await pinnedBase(), out, name, version: VERSION });
   }
   fs.utimesSync(out, new Date(), new Date());
   await cluster.loadImage(out);
@@ -74,7 +74,7 @@ export async function loadCrashingImage(cluster: LocalCluster): Promise<string> 
   try {
     const out = path.join(dir, 'image.tar');
     const config = { Entrypoint: ['/usr/bin/walrus', 'no-such-command'] };
-    await buildImage({ root: ROOT, base: thisMachine(), out, name, version: VERSION, config });
+    await buildImage({ root: ROOT, base: await pinnedBase(), out, name, version: VERSION, config });
     await cluster.loadImage(out);
   } finally {
     fs.rmSync(dir, { recursive: true });

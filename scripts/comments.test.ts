@@ -11,7 +11,7 @@ const COLUMNS_MAX = 100;
 const COMMENT = /^ *(\/\*\*|\*|\/\/) /;
 /** What is not ours, or made. */
 const LEFT_OUT = /^(\..*|node_modules|dist)$/;
-const MAY_BE_LONGER = /^ *(\*|\/\/) (\||eslint-|@ts-)/;
+const MAY_BE_LONGER = /^ *(\*|\/\/) (\||oxlint-|@ts-)/;
 
 function sources(folder = ROOT): string[] {
   return fs.readdirSync(folder, { withFileTypes: true }).flatMap((entry) => {

@@ -18,7 +18,7 @@ afterEach(() => {
 });
 
 /** A project, and an npm that says that it was called and installs what is wanted. */
-function project(installed: object | string | null) {
+function project(installed: object | string | null, engines = '>=1.0.0') {
   const root = fs.mkdtempSync(path.join(os.tmpdir(), 'walrus-run-'));
   places.push(root);
   const write = (name: string, content: string, mode = 0o644): void => {
@@ -28,7 +28,9 @@ function project(installed: object | string | null) {
   };
   fs.mkdirSync(path.join(root, 'scripts'));
   fs.copyFileSync(RUN, path.join(root, 'scripts', 'run.mjs'));
+  write('package.json', JSON.stringify({ engines: { node: engines } }));
   write('package-lock.json', JSON.stringify({ packages: PACKAGES }));
+  write('exit.mjs', 'process.exit(Number(process.argv[2]))');
   const npm =
     'echo "$@" >> calls; mkdir -p node_modules; cp package-lock.json node_modules/.package-lock.json';
   write('bin/npm', `#!/bin/sh\n${npm}\n`, 0o755);
@@ -36,32 +38,31 @@ function project(installed: object | string | null) {
     const content = typeof installed === 'string' ? installed : JSON.stringify(installed);
     write('node_modules/.package-lock.json', content);
   }
-  const run = (): { readonly status: number | null; readonly calls: number } => {
+  const start = () => {
     const PATH = `${path.join(root, 'bin')}${path.delimiter}${process.env['PATH'] ?? ''}`;
-    const args = [path.join(root, 'scripts', 'run.mjs'), process.execPath, '-e', 'process.exit(7)'];
-    const { status } = spawnSync(process.execPath, args, { env: { ...process.env, PATH } });
+    const options = { cwd: root, env: { ...process.env, PATH }, encoding: 'utf8' } as const;
+    return spawnSync(process.execPath, ['scripts/run.mjs', 'exit.mjs', '7'], options);
+  };
+  const run = (): { readonly status: number | null; readonly calls: number } => {
+    const { status } = start();
     const file = path.join(root, 'calls');
     const calls = fs.existsSync(file) ? fs.readFileSync(file, 'utf8').trim().split('\n') : [];
     for (const call of calls) expect(call).toMatch(/^ci /);
     return { status, calls: calls.length };
   };
-  return { run, root, write };
+  return { run, start };
 }
 
 describe('scripts/run.mjs', () => {
-  test.each([
-    ['node', /^a b$/],
-    ['tool', /node_modules\/tool\/cli\.js a b$/],
-  ])('on Windows, runs %s without a batch file', (command, line) => {
-    const lock = { packages: { 'node_modules/tool': { bin: { tool: 'cli.js' } } } };
-    const { root, write } = project(lock);
-    write('package-lock.json', JSON.stringify(lock));
-    write('node_modules/node/bin/node.exe', '#!/bin/sh\necho "$@"\n', 0o755);
-    write('windows.cjs', "Object.defineProperty(process, 'platform', { value: 'win32' });");
-    const args = ['--require', './windows.cjs', 'scripts/run.mjs', command, 'a b'];
-    expect(
-      spawnSync(process.execPath, args, { cwd: root, encoding: 'utf8' }).stdout.trim(),
-    ).toMatch(line);
+  test('rejects a Node.js that is too old, before it installs anything', () => {
+    const [major = 0, minor = 0] = process.versions.node.split('.').map(Number);
+    for (const needed of [`${major}.${minor + 1}`, `${major + 1}.0`]) {
+      expect(project(null, `>=${needed}.0`).start()).toMatchObject({
+        status: 1,
+        stderr: `walrus: Node.js ${needed} or newer is needed, and this is ${process.version}\n`,
+      });
+    }
+    expect(project(null, `>=${major}.${minor}.0`).run()).toEqual({ status: 7, calls: 1 });
   });
 
   test.each([

@@ -18,13 +18,7 @@ jobs:
       - uses: actions/setup-node@a0853c24544627f65ddf259abe73b1d18a591444 # v5.0.0
         with:
           node-version: 26
-      # The package `node` fetches its binary outside the lock file. Check that before it first runs.
-      - name: Install the dependencies and the pinned Node.js
-        run: |
-          npm ci --ignore-scripts
-          npm rebuild node
-          sha256sum --check --ignore-missing scripts/release/node.sha256
-          npm rebuild esbuild
+      - run: npm ci --ignore-scripts && npm rebuild esbuild
       - run: npm audit --omit=dev --audit-level=moderate
       - run: npm audit --audit-level=high
       - run: npm run release -- --tag="$GITHUB_REF_NAME" --repository="${REPOSITORY,,}"
@@ -73,7 +67,7 @@ jobs:
           NODE_IMAGE: node:26.15.1-bookworm-slim@sha256:${{ vars.NODE_IMAGE_SHA256 }}
         run: |
           # An engine ignores the tag beside a digest, so an outdated digest would go unnoticed.
-          pinned=v$(jq -r .devDependencies.node package.json)
+          pinned=v$(grep --only-matching --perl-regexp '^node:\K[\d.]+' <<< "$NODE_IMAGE")
           if [[ $(docker run --rm "$NODE_IMAGE" --version) != "$pinned" ]]; then
             echo "::error::Set the variable NODE_IMAGE_SHA256 to the digest of ${NODE_IMAGE%@*}"
             exit 1

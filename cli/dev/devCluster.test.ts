@@ -27,7 +27,6 @@ afterEach(async () => {
   for (const cleanup of cleanups.splice(0).reverse()) await cleanup();
 }, LIMIT_MS);
 
-/** The stock Node of a test run hands over to the one that the package brings. */
 function walrus(...args: string[]): ChildProcess {
   const child = spawn(process.execPath, [path.join(ROOT, 'cli', 'walrus.mjs'), ...args], {
     stdio: ['pipe', 'pipe', 'pipe'],

@@ -1,7 +1,6 @@
 /** One run of a node as a child process. nodeMain.ts is the other side. */
 import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
-import { existsSync } from 'node:fs';
 import type { Socket } from 'node:net';
 import { performance } from 'node:perf_hooks';
 import process from 'node:process';
@@ -49,12 +48,8 @@ function fromRoot(name: string): string {
   return fileURLToPath(new URL(`${root}/${name}`, import.meta.url));
 }
 
-/** Nodes run on Node.js, whatever runs the tests. A checkout has its own. */
+/** Nodes run on Node.js, whatever runs the tests. */
 function nodeProgram(): string {
-  const pinned = fromRoot(
-    `node_modules/node/bin/node${process.platform === 'win32' ? '.exe' : ''}`,
-  );
-  if (existsSync(pinned)) return pinned;
   return 'bun' in process.versions || 'deno' in process.versions ? 'node' : process.execPath;
 }
 

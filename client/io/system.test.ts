@@ -10,5 +10,7 @@ test('on an older Node.js, connect() names the version that is needed', () => {
     cwd: path.dirname(__dirname),
     encoding: 'utf8',
   });
-  expect(stdout).toMatch(/^UNSUPPORTED_VERSION Walrus needs Node\.js 26 or newer, and this is v/);
+  expect(stdout).toMatch(
+    /^UNSUPPORTED_VERSION Walrus needs Node\.js 26\.14 or newer, and this is v/,
+  );
 });

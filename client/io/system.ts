@@ -64,7 +64,7 @@ export function systemWorld(tls: TlsOptions | null = null): ClientWorld {
 export function securedWorld(secure: Pick<ClientTls, 'to'> | null): ClientWorld {
   // npm only warns about `engines`. Bun and Deno report other versions, so this tests a feature.
   if (!Object.hasOwn(Uint8Array, 'fromBase64')) {
-    const message = `Walrus needs Node.js 26 or newer, and this is ${process.version}`;
+    const message = `Walrus needs Node.js 26.14 or newer, and this is ${process.version}`;
     throw new WalrusError('UNSUPPORTED_VERSION', message);
   }
   const clock = new SystemClock();

@@ -130,7 +130,7 @@ function credentialsOf(
 }
 
 function optionsFor(issuerUrl: string): { readonly signal: AbortSignal } {
-  // eslint-disable-next-line @typescript-eslint/no-deprecated -- nodes allow http only on loopback
+  // oxlint-disable-next-line typescript/no-deprecated -- nodes allow http only on loopback
   const loopback = { [oauth.allowInsecureRequests]: issuerUrl.startsWith('http:') };
   return { ...loopback, signal: AbortSignal.timeout(TIMEOUT_MS) };
 }

@@ -50,7 +50,7 @@ export function RecordsTab(topic: Topic): ReactNode {
     return typeof conditions === 'string'
       ? conditions
       : new Scan({ topic: topic.name, conditions, hasRegistry }, requestOf(topic, query));
-    // eslint-disable-next-line react-hooks/exhaustive-deps -- each poll brings a new `topic`, which must not restart the scan
+    // oxlint-disable-next-line react/exhaustive-deps -- each poll brings a new `topic`, which must not restart the scan
   }, [request, runCount, hasRegistry, mayRead, restarts]);
   useEffect(() => {
     if (typeof scan === 'string') return undefined;

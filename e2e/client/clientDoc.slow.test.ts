@@ -13,7 +13,6 @@ import { type TestCluster, startCluster } from '../../cli/dev/index.ts';
 
 const ROOT = path.resolve(__dirname, '..', '..');
 const ENTRY = pathToFileURL(path.join(ROOT, 'client', 'index.ts')).href;
-const NODE = path.join(ROOT, 'node_modules', '.bin', 'node');
 const TEST_MS_MAX = 120_000;
 
 interface Example {
@@ -54,7 +53,7 @@ test.each(examples().map((example, index) => [index + 1, example] as const))(
       file,
       source.replace('walrus/client', ENTRY).replaceAll('127.0.0.1:9091', address),
     );
-    const { stdout } = await promisify(execFile)(NODE, [file], { cwd: folder });
+    const { stdout } = await promisify(execFile)(process.execPath, [file], { cwd: folder });
     expect(stdout).toBe(output);
   },
   TEST_MS_MAX,

@@ -14,7 +14,6 @@ import { pause, waitFor } from '../../scripts/tools/wait.ts';
 import { WALRUS } from '../launcher/nodeProcess.ts';
 
 const ROOT = path.resolve(__dirname, '..', '..');
-const NODE = path.join(ROOT, 'node_modules', '.bin', 'node');
 const PARTITIONS = 6;
 const TEST_MS_MAX = 180_000;
 const SHARED_MS_MAX = 30_000;
@@ -36,7 +35,9 @@ class Member {
   constructor(addresses: readonly string[]) {
     const args = ['consume', 'orders', '--group', 'g', '--subscribe', '--format', 'json'];
     const addr = ['--addr', addresses.join(',')];
-    this.process = spawn(NODE, [WALRUS, ...args, ...addr], { stdio: ['ignore', 'pipe', 'pipe'] });
+    this.process = spawn(process.execPath, [WALRUS, ...args, ...addr], {
+      stdio: ['ignore', 'pipe', 'pipe'],
+    });
     this.process.stderr?.on('data', (text: Buffer) => (this.#errors += text.toString()));
     const lines = readline.createInterface({ input: this.process.stdout! });
     lines.on('line', (line) => this.read.push(JSON.parse(line) as Read));

@@ -72,7 +72,7 @@ async function installAll(folder: string): Promise<Installed> {
 async function main(folder: string): Promise<void> {
   await step('the unrelated package on npm', avoidNamesake(path.join(folder, 'namesake')));
   const { fromGit, fromFile, oldNode, globalBin } = await installAll(folder);
-  const ourNode = path.join(ROOT, 'node_modules', 'node', 'bin');
+  const ourNode = path.dirname(process.execPath);
   const anywhere = new User(folder, ourNode, globalBin);
   assert.equal(await anywhere.run('walrus --version'), `walrus ${SOFTWARE_VERSION}\n`);
   const user = new User(fromFile, oldNode);

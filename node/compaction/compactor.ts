@@ -207,7 +207,7 @@ export interface CompactorPort {
 
 /** Calls a method by its name. */
 export function invoke(compactor: Compactor, name: keyof Compactor, args: unknown[]): unknown {
-  return (compactor[name] as (...all: unknown[]) => unknown).apply(compactor, args);
+  return Reflect.apply(compactor[name], compactor, args);
 }
 
 /** A compactor on the caller's thread. */

@@ -103,7 +103,7 @@ async function listScenarios(): Promise<ScenarioKind[]> {
 
 /** The other end of a `SeedWorker`. */
 async function serve({ bug, trace }: Command): Promise<void> {
-  // eslint-disable-next-line @typescript-eslint/no-unsafe-class-instance-assignment -- it inherits from EventEmitter, which its type does not say
+  // oxlint-disable-next-line typescript/no-unsafe-class-instance-assignment -- it inherits from EventEmitter, which its type does not say
   const messages = on(process, 'message', { close: ['disconnect'] });
   const assertPlanted = plant(bug?.changes ?? []);
   const { runSeed } = await import('./run.ts');

@@ -163,7 +163,7 @@ class SimRun {
   async execute(): Promise<RunResult['failure']> {
     // An error that nobody catches ends a real process.
     const onRejection = (error: unknown): void => void this.#cluster.bugs.push(error);
-    // eslint-disable-next-line no-restricted-globals -- the run's own process, not a simulated one
+    // oxlint-disable-next-line no-restricted-globals -- the run's own process, not a simulated one
     process.on('unhandledRejection', onRejection);
     try {
       const [ownRun] = this.#plan.scenarios.flatMap((kind) => OWN_RUNS[kind] ?? []);
@@ -173,7 +173,7 @@ class SimRun {
     } catch (error) {
       return failureOf(error);
     } finally {
-      // eslint-disable-next-line no-restricted-globals -- as above
+      // oxlint-disable-next-line no-restricted-globals -- as above
       process.off('unhandledRejection', onRejection);
     }
   }

@@ -22,6 +22,6 @@ export class Scheduler extends VirtualTime {
  * real time to the simulation.
  */
 function drainMicrotasks(): Promise<void> {
-  // eslint-disable-next-line no-restricted-globals -- the only way to let all microtasks run
+  // oxlint-disable-next-line no-restricted-globals -- the only way to let all microtasks run
   return new Promise((resolve) => setImmediate(resolve));
 }

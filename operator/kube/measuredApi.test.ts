@@ -17,7 +17,7 @@ class SlowApi implements KubeApi {
     return this.error === null ? Promise.resolve({}) : Promise.reject(this.error);
   }
 
-  // eslint-disable-next-line @typescript-eslint/require-await -- as the real one, an async generator
+  // oxlint-disable-next-line typescript/require-await -- as the real one, an async generator
   async *watch(): AsyncIterable<Json> {
     yield { type: 'BOOKMARK' };
     nowMs += 1000;

@@ -91,7 +91,7 @@ function bare(layout: string): string {
 }
 
 /** An api with any types, for a registry. */
-// eslint-disable-next-line @typescript-eslint/no-explicit-any -- requests differ, and both directions use them
+// oxlint-disable-next-line typescript/no-explicit-any -- requests differ, and both directions use them
 export type AnyApi = Api<any, any>;
 
 /** A request or response without fields. */

@@ -68,7 +68,7 @@ function decompressNatively(
   maxBytes: number,
 ): Uint8Array {
   if (native === undefined) {
-    const message = 'this runtime lacks the codec; Walrus needs Node.js 26 or newer';
+    const message = 'this runtime lacks the codec; Walrus needs Node.js 26.14 or newer';
     throw new WalrusError('UNSUPPORTED_VERSION', message);
   }
   try {

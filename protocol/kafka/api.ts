@@ -12,7 +12,7 @@ export interface KafkaApi<RequestField, ResponseField> {
   readonly response: ResponseField;
 }
 
-// eslint-disable-next-line @typescript-eslint/no-explicit-any -- messages differ, and both directions use them
+// oxlint-disable-next-line typescript/no-explicit-any -- messages differ, and both directions use them
 type AnyField = Field<any, any>;
 export type AnyKafkaApi = KafkaApi<AnyField, AnyField>;
 

@@ -25,7 +25,7 @@ export interface Sized<Out, In = Out> extends Field<Out, In> {
   readOrNull(reader: KafkaReader): Out | null;
 }
 
-// eslint-disable-next-line @typescript-eslint/no-explicit-any -- fields differ, and both directions use them
+// oxlint-disable-next-line typescript/no-explicit-any -- fields differ, and both directions use them
 type Members = Readonly<Record<string, Field<any, any>>>;
 
 /** What a reader gets: every field. */

@@ -21,7 +21,6 @@ import { formatStatus, readStatus, summarizeStatus, verify } from './verify.ts';
 const ROOT = path.resolve(import.meta.dirname, '../..');
 /** Only a hang, or a very slow machine, takes the gate this long. */
 const GATE_MINUTES_MAX = 80;
-const PARENT_CHECK_MS = 1000;
 /** New seeds lie above the constant ones. */
 const SEED_MIN = 1e6;
 const SEED_MAX = 1e8;
@@ -40,11 +39,6 @@ function startRun(minutes: number): Run {
     process.on(name, () => interrupt.abort(`interrupted by ${name}`));
   }
   process.stdout.on('error', () => interrupt.abort('the output was closed'));
-  // scripts/run.mjs cannot pass on a SIGKILL.
-  const { ppid } = process;
-  setInterval(() => {
-    if (process.ppid !== ppid) interrupt.abort('its parent process has ended');
-  }, PARENT_CHECK_MS).unref();
   const endMs = performance.now() + minutes * 60_000;
   return {
     root: ROOT,
@@ -138,6 +132,10 @@ const COMMANDS: Readonly<Record<Command, (options: Options) => Promise<number>>>
 };
 
 const [command, ...args] = process.argv.slice(2) as [Command, ...string[]];
+// npm does this for its scripts, but `.ci/run` does not start with npm.
+process.env['PATH'] = [path.join(ROOT, 'node_modules', '.bin'), process.env['PATH']].join(
+  path.delimiter,
+);
 process.stdout.on('error', () => undefined); // as with `--list | head`
 try {
   const options = parseOptions(command, args);

@@ -20,8 +20,8 @@ export const INSTALL = row('install', 1, 'bash .ci/install');
 /** `npm run check`. The longest static check comes first, so that the others run beside it. */
 export const CHECK = {
   checks: [
-    // The types of the whole tree exceed the default heap of 4 GiB.
-    row('lint', 5, 'NODE_OPTIONS=--max-old-space-size=8192 eslint --max-warnings 0 .'),
+    row('lint/eslint', 2, 'eslint --max-warnings 0 .'),
+    row('lint/oxlint', 1, 'oxlint --deny-warnings'),
     row('types', 1, 'tsc -p tsconfig.json'),
     row('format', 1, 'prettier --check --log-level warn .'),
     row('types-pure', 0.2, 'tsc -p tsconfig.pure.json'),

@@ -31,9 +31,9 @@ const TRIPLETS: Readonly<Record<string, string>> = {
 };
 const LINKS_MAX = 40; // as in Linux
 
-/** This machine, with the Node that runs this. */
-export function thisMachine(): Base {
-  return baseOf('/', process.execPath);
+/** This machine's libraries, with a Node: by default, the one that runs this. */
+export function thisMachine(node = process.execPath): Base {
+  return baseOf('/', node);
 }
 
 /** The root file system in `dir`. */

@@ -57,7 +57,7 @@ function matches(file: string, name: string): boolean {
 }
 
 describe('the Dockerfile', () => {
-  const [common, base, build, last] = stages(read('Dockerfile'));
+  const [, base, build, last] = stages(read('Dockerfile'));
   const config = imageConfig(version);
 
   test('copies the files of `npm run image`, layer by layer, and no others', () => {
@@ -120,14 +120,6 @@ describe('the Dockerfile', () => {
     for (const name of left.map((line) => line.replace('**/', '')))
       expect(own.filter((file) => matches(file, name))).toEqual([]);
   });
-
-  test('has the Node that the package is developed with', () => {
-    const { devDependencies } = JSON.parse(read('package.json')) as {
-      devDependencies: Record<string, string>;
-    };
-    const node = devDependencies['node'] ?? '';
-    expect(saidBy(common, 'ARG')).toEqual([`NODE_IMAGE=node:${node}-bookworm-slim`]);
-  });
 });
 
 // The image is made from an ELF build of Node.js, which only Linux has.
@@ -153,7 +145,7 @@ describe('productionPackages()', () => {
     const packages = productionPackages(lock, thisMachine().platform);
     for (const name of Object.keys(dependencies))
       expect(packages).toContain(`node_modules/${name}`);
-    for (const name of ['jest', 'typescript', 'eslint', 'knip', 'node'])
+    for (const name of ['jest', 'typescript', 'eslint', 'knip'])
       expect(packages).not.toContain(`node_modules/${name}`);
     for (const folder of packages) expect(fs.existsSync(path.join(ROOT, folder))).toBe(true);
   });
@@ -162,7 +154,7 @@ describe('productionPackages()', () => {
     const made = Object.entries(lock.packages).filter(([, entry]) => 'hasInstallScript' in entry);
     const platform = { os: 'linux', cpu: 'arm64', libc: 'glibc' };
     const packages = productionPackages(lock, platform);
-    expect(made.map(([folder]) => folder)).toContain('node_modules/node');
+    expect(made.map(([folder]) => folder)).toContain('node_modules/esbuild');
     for (const [folder] of made) expect(packages).not.toContain(folder);
   });
 

@@ -46,13 +46,10 @@ export function licenseFiles(base: Base, libraries: readonly Library[]): Map<str
   return found;
 }
 
-/** Of an official build, the npm package `node`, or Debian's package. */
-function nodeLicense({ dir, node, platform }: Base): string | null {
-  const places = ['LICENSE', `node_modules/node-linux-${platform.cpu}/LICENSE`];
-  const beside = places.map((each) => path.join(node, '..', '..', each));
-  return (
-    beside.find((each) => fs.existsSync(each)) ?? fileIn(dir, '/usr/share/doc/nodejs/copyright')
-  );
+/** Of an official build, or Debian's package. */
+function nodeLicense({ dir, node }: Base): string | null {
+  const beside = path.join(node, '..', '..', 'LICENSE');
+  return fs.existsSync(beside) ? beside : fileIn(dir, '/usr/share/doc/nodejs/copyright');
 }
 
 function placesOf({ dir }: Base, name: string): string[] {

@@ -3,14 +3,15 @@ import fs from 'node:fs';
 import path from 'node:path';
 import process from 'node:process';
 import { parseArgs } from 'node:util';
-import { baseIn, thisMachine } from './base.ts';
+import { baseIn } from './base.ts';
 import { buildImage, buildRootfs } from './build.ts';
+import { pinnedBase } from './pinnedNode.ts';
 
 const USAGE = `npm run image -- [options]     the container image as an OCI archive, made without an engine
   --out FILE       default dist/walrus-image.tar
   --name NAME:TAG  what it is called once it is imported, default walrus.local/walrus:VERSION
   --base DIR       the root file system whose Node and libraries it takes, and whose architecture it is for: any one,
-                   since nothing in it is run. Default: this machine's libraries and the Node of this checkout
+                   since nothing in it is run. Default: this machine's libraries and the pinned Node
   --rootfs DIR     only its files, into a new directory, one below it for each layer: what the Dockerfile copies
 
 The packages must be those for that architecture: npm ci --cpu=arm64. Import the archive with one of
@@ -37,7 +38,7 @@ async function main(): Promise<number> {
     process.stdout.write(USAGE);
     return 0;
   }
-  const base = values.base === undefined ? thisMachine() : baseIn(values.base);
+  const base = values.base === undefined ? await pinnedBase() : baseIn(values.base);
   const source = { root, base, version };
   if (values.rootfs !== undefined) {
     buildRootfs(source, values.rootfs);

@@ -1,11 +1,10 @@
 /** Builds the artifacts of a release from this checkout. */
 import fs from 'node:fs';
 import path from 'node:path';
-import process from 'node:process';
 import { run } from '../tools/commands.ts';
 import { pack } from '../tools/installs.ts';
-import { thisMachine } from '../image/base.ts';
 import { buildImage } from '../image/build.ts';
+import { NODE_VERSION, pinnedBase } from '../image/pinnedNode.ts';
 import { artifactsOf, imageName, writeChecksums } from './artifacts.ts';
 import type { Release } from './artifacts.ts';
 import { packChart, renderDefinitions, renderManifest } from './chart.ts';
@@ -39,7 +38,7 @@ export async function build(release: Release, repository: string, tools: Tools):
   for (const library of [CLIENT, EMBEDDED]) await packLibrary(library, tarball, work);
 
   log(`building the image ${name}`);
-  await buildImage({ root, base: thisMachine(), version, name, out: files.image });
+  await buildImage({ root, base: await pinnedBase(), version, name, out: files.image });
 
   log('building the chart, the install manifest and the alert rules');
   fs.copyFileSync(await packChart(helm, repository, work), files.chart);
@@ -50,7 +49,7 @@ export async function build(release: Release, repository: string, tools: Tools):
   log('building the SBOM and the checksums');
   const args = ['sbom', '--sbom-format=cyclonedx', '--package-lock-only', '--include=dev'];
   const locked = JSON.parse(await run('npm', args, { cwd: root })) as Sbom;
-  const sbom = imageSbom(locked, await readImage(files.image), process.versions.node);
+  const sbom = imageSbom(locked, await readImage(files.image), NODE_VERSION);
   fs.writeFileSync(files.sbom, `${JSON.stringify(sbom, null, 2)}\n`);
   writeChecksums(release);
 }

@@ -9,7 +9,6 @@ import { run } from '../tools/commands.ts';
 import { PLACEHOLDER_REPOSITORY } from './artifacts.ts';
 import { build } from './build.ts';
 import { pinnedHelm } from './chart.ts';
-import { checkNodeBinary } from './nodeBinary.ts';
 import { verify } from './verify.ts';
 import { checkTag, readVersion, staleCopies } from './version.ts';
 
@@ -64,7 +63,6 @@ async function main(work: string): Promise<string> {
     await verify({ folder: out, version }, tools);
     return `Verified ${version} in ${out}\n`;
   }
-  checkNodeBinary(process.execPath);
   // An unusable folder fails now, and not after the build. Only verified artifacts reach it.
   fs.mkdirSync(out, { recursive: true });
   const release = { folder: path.join(work, 'artifacts'), version };

@@ -63,6 +63,7 @@ export class SchemaChain {
     await this.#write(first);
     for (let count = 0; count < stepCount; count += 1) {
       const from = pick(this.#random, this.#sites.filter(hasTopic));
+      // oxlint-disable-next-line typescript/unbound-method -- the step is called with `this`
       const step = pick(this.#random, [this.#mirror, this.#mirror, this.#import, this.#restore]);
       const to = await step.call(this, from);
       await this.#write(to);
