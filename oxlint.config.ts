@@ -174,10 +174,8 @@ export default defineConfig({
       files: [
         'cli/commands.ts',
         'e2e/monitoring/clusterAlertCases.ts',
-        'node/main.ts',
         'node/sim/run.ts',
         'node/state/apply.ts',
-        'node/walrusNode.ts',
         'operator/desired/clusterAlertRules.ts',
       ],
       rules: { 'max-lines': 'off', 'max-lines-per-function': 'off' },

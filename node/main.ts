@@ -1,8 +1,10 @@
 /**
- * A node as a process: the real clock, disk and network, the ports, and the order of starting and
- * stopping.
+ * A node as a process: the real clock, disk and network, and the ports.
+ *
+ * It stops in the reverse order of construction, after an orderly stop has handed over what the
+ * node leads. So clients are sent away before the disk closes, the threads and the peer port
+ * outlast the disk's last writes, and health checks are answered until the end.
  */
-import * as crypto from 'node:crypto';
 import * as zlib from 'node:zlib';
 import { Registry } from 'prom-client';
 import { ClockScope } from '../base/scheduling/clockScope.ts';
@@ -14,46 +16,39 @@ import { SOFTWARE_VERSION } from '../base/version.ts';
 import type { BootstrapRequest } from '../protocol/admin/types.ts';
 import { installZlib } from '../protocol/compression/decompress.ts';
 import { installEncoders } from '../protocol/compression/recompress.ts';
-import { scramMathOf } from '../protocol/scram.ts';
 import type { NodeSettings } from './config/config.ts';
 import { awaitsFirstRaise } from './controller/featureLevels.ts';
-import { accessOptionsOf, adminGateOptionsOf } from './io/access/accessOptions.ts';
 import { accessSetupOf } from './io/access/accessSetup.ts';
-import { adminGate } from './io/http/adminGate.ts';
-import { adminRoutes } from './io/http/adminRoutes.ts';
 import { auditLoggerOf } from './io/logs/auditLogger.ts';
 import { loweredSettings } from './config/memoryLimit.ts';
 import { heapBytes, nodeBuffers } from './io/process/buffers.ts';
 import { memoryLimitBytes } from './io/process/containerMemory.ts';
 import { ClientPorts } from './io/net/clientPorts.ts';
+import { realClientServer } from './io/net/realClientServer.ts';
 import { CompactorThread } from './io/threads/compactorThread.ts';
 import { RecompressorThread } from './io/threads/recompressorThread.ts';
 import { UnpackerThread } from './io/threads/unpackerThread.ts';
 import { ConsoleLogger } from './io/logs/consoleLogger.ts';
-import { createMetricsFilter } from './io/metrics/metricsPrivacy.ts';
-import { startHttpServer } from './io/http/httpServer.ts';
+import { openHttpPort } from './io/http/nodeHttpPort.ts';
 import type { Check, RunningHttpServer } from './io/http/httpServer.ts';
 import { watchEventLoop } from './io/metrics/eventLoopSampler.ts';
-import { PrometheusMetrics, addProcessMetrics } from './io/metrics/metrics.ts';
+import { PrometheusMetrics } from './io/metrics/metrics.ts';
 import { nativeEncoders } from './io/threads/encoders.ts';
 import { peerSecretsOf } from './io/access/peerSecrets.ts';
 import { keepLoopsOptimized } from './io/process/v8Tuning.ts';
 import { RealClock, cpuMs } from './io/process/realClock.ts';
 import { ThreadedDisk } from './io/disk/diskThread.ts';
 import { RealRandom } from './io/process/realRandom.ts';
-import { RealScratchFile } from './io/disk/realScratchFile.ts';
 import { SchemaRegistry } from './io/schemas/schemaRegistry.ts';
-import { httpConnectionCountMax, limitsOf } from './io/net/serverLimits.ts';
 import { RealStores } from './io/store/realStores.ts';
 import { TcpNetwork } from './io/net/tcpNetwork.ts';
 import { NodeTls } from './io/tls/nodeTls.ts';
 import { meteredDisk } from './metrics/meteredDisk.ts';
-import { snapshotOf } from './admin/metricsSnapshot.ts';
 import { AdminApi } from './admin/adminApi.ts';
 import type { AdminNode } from './admin/adminApi.ts';
 import { LeaderAdmin } from './admin/leaderAdmin.ts';
 import { AuditLog } from './security/auditLog.ts';
-import { ClientServer } from './frontends/clientServer.ts';
+import type { ClientServer } from './frontends/clientServer.ts';
 import type { GroupLag } from './coordinators/lag/groupLag.ts';
 import { REFUSALS_COUNT_MAX } from './frontends/connectionLimit.ts';
 import { StreamPeerTransport } from './peers/peerTransport.ts';
@@ -62,21 +57,16 @@ import { type LivenessView, livenessViewOf } from './start/livenessView.ts';
 import { leaveInOrder } from './start/orderlyStop.ts';
 import { announceListeners } from './start/ownListeners.ts';
 import type { NodePorts, RunningNode } from './start/runningNode.ts';
-import { Shutdown } from './start/shutdown.ts';
+import { BoundedStops } from './start/stops.ts';
 import { WalrusNode } from './walrusNode.ts';
 import type { NodeParts } from './start/nodeParts.ts';
-import { registerAwaitedGauges } from './io/metrics/nodeGauges.ts';
-import { registerTopicMetrics } from './io/metrics/topicMetrics.ts';
 import { sharedSettingsOf } from './config/sharedSettings.ts';
 import { nodeOptionsOf, setupOf } from './start/nodeOptions.ts';
 import { isRestart } from './start/restart.ts';
-import { httpApiOptionsOf, webRoutes } from './io/web/webRoutes.ts';
 import type { EventLoopLoad } from './metrics/eventLoopLoad.ts';
 
 export { type LivenessView, type RunningNode, isRestart };
 
-/** How long each part of a node may take to close, after `shutdownTimeout`. */
-const CLOSE_MS_MAX = 3000;
 /** How long connections may take to end on their own. */
 const LINGER_MS_MAX = 500;
 
@@ -126,6 +116,10 @@ class NodeProcess implements RunningNode, AdminNode {
   readonly #logger: Logger;
   readonly #audit: AuditLog;
   readonly #clock: ClockScope;
+  /** What a node that has left its cluster keeps, to answer health checks. */
+  readonly #processStops: BoundedStops;
+  /** Everything else. */
+  readonly #nodeStops: BoundedStops;
   /** null: TLS is off. */
   readonly #tls: NodeTls | null;
   readonly #verifyToken: TokenVerifier | undefined;
@@ -159,28 +153,27 @@ class NodeProcess implements RunningNode, AdminNode {
     readonly tls: NodeTls | null;
     readonly verifyToken: TokenVerifier | undefined;
   }) {
-    const { settings, logger, tls } = options;
+    const { settings, logger, clock, tls } = options;
     this.#settings = settings;
     this.#logger = logger;
-    this.#clock = options.clock;
+    this.#clock = clock;
     this.#tls = tls;
     this.#verifyToken = options.verifyToken;
-    this.#stores = new RealStores(settings, this.#clock);
-    this.#compactor = new CompactorThread(this.#clock);
-    this.#recompressor = new RecompressorThread(this.#logger);
-    this.#unpacker = new UnpackerThread(this.#logger);
-    this.#schemas = new SchemaRegistry(settings, this.#clock, logger);
-    this.#audit = new AuditLog(auditLoggerOf(settings, logger), this.#clock);
-    this.startedAtMs = this.#clock.wallMs();
+    this.startedAtMs = clock.wallMs();
     this.ended = new Promise((resolve) => {
       this.#end = resolve;
     });
+    this.#processStops = new BoundedStops(clock, logger);
+    this.#processStops.defer('cancelling timers', () => clock.end());
+    this.#audit = new AuditLog(auditLoggerOf(settings, logger), clock);
+    this.#processStops.defer('flushing the audit log', () => this.#audit.flush());
     this.#network = new TcpNetwork({
       maxStreams: settings.maxConnections + REFUSALS_COUNT_MAX,
       onRefused: () => this.#server?.connectionRefused(),
       logger,
     });
-    this.#clientPorts = new ClientPorts(this.#network, tls?.listenerGates);
+    this.#processStops.defer('closing connections', () => this.#network.close(LINGER_MS_MAX));
+    const stops = (this.#nodeStops = new BoundedStops(clock, logger));
     this.#transport = new StreamPeerTransport({
       network: tls?.peerNetwork(this.#network, () => this.parts) ?? this.#network,
       clock: this.#clock,
@@ -197,6 +190,15 @@ class NodeProcess implements RunningNode, AdminNode {
         softwareVersion: SOFTWARE_VERSION,
       }),
     });
+    stops.defer('closing the peer port', () => this.#transport.stop());
+    this.#unpacker = stops.add('ending the reading thread', new UnpackerThread(logger));
+    this.#recompressor = stops.add('ending recompression', new RecompressorThread(logger));
+    this.#compactor = stops.add('ending compaction', new CompactorThread(clock));
+    this.#stores = stops.add('closing the object stores', new RealStores(settings, clock));
+    const schemas = new SchemaRegistry(settings, clock, logger);
+    this.#schemas = stops.add('closing the schema registry', schemas);
+    const clientPorts = new ClientPorts(this.#network, tls?.listenerGates);
+    this.#clientPorts = stops.add('closing the client ports', clientPorts);
   }
 
   get ports(): NodePorts {
@@ -289,7 +291,7 @@ class NodeProcess implements RunningNode, AdminNode {
       this.#peerPort = await this.#transport.listen(settings.peerHost, settings.peerPort);
       this.#peerAddress = this.#advertised('peer', this.#peerPort);
       await this.#clientPorts.open(settings, (stream, listener) => {
-        if (this.#server !== null && !this.#isStopping)
+        if (this.#server !== null && !this.#isStopping && !this.#nodeStops.hasBegun)
           return this.#server.accept(stream, listener);
         resetStream(stream); // not serving yet, or no longer: the client tries another node
         return { onData: noop, onDrain: noop, onClose: noop };
@@ -303,38 +305,20 @@ class NodeProcess implements RunningNode, AdminNode {
         { ...common, gate: this.#tls?.gates.client ?? null },
         () => (this.isRegistered ? this.#server?.registry : null) ?? null,
       );
-      addProcessMetrics(this.#registry);
-      this.#tls?.registerGauges(this.#registry);
-      registerTopicMetrics(
-        this.#registry,
-        settings.topicMetricsMax,
-        () => this.#server?.topicMetrics,
-      );
-      this.#http = await startHttpServer({
+      const http = await openHttpPort({
         ...common,
-        host: settings.httpHost,
-        port: settings.httpPort,
-        // Problems that a restart would not fix are no reason to restart.
-        health: { live: () => ({ isOk: true, reasons: [] }), ready: () => this.#ready() },
+        settings,
+        clock: this.#clock,
         registry: this.#registry,
-        filterMetrics: createMetricsFilter(settings),
-        beforeScrape: registerAwaitedGauges(this.#registry, () =>
-          snapshotOf({
-            parts: this.#node?.isOpen === true ? this.#node.parts : null,
-            server: this.#server,
-            eventLoop: this.eventLoop,
-            httpConnectionCount: this.#http?.connectionCount() ?? 0,
-            transport: this.#transport,
-            nowMs: this.#clock.wallMs(),
-          }),
-        ),
-        routes: webRoutes(
-          settings,
-          () => (this.isRegistered ? this.#server?.http : null) ?? null,
-        ).use(adminRoutes(this.#adminApi(), adminGate(adminGateOptionsOf(settings, this.#audit)))),
-        gate: this.#tls?.gates.http ?? null,
-        connectionCountMax: httpConnectionCountMax(settings),
+        tls: this.#tls,
+        audit: this.#audit,
+        transport: this.#transport,
+        admin: this.#adminApi(),
+        node: this,
+        server: () => this.#server,
+        ready: () => this.#ready(),
       });
+      this.#http = this.#processStops.add('closing the http port', http);
     } catch (error) {
       await this.#close();
       throw error;
@@ -369,33 +353,32 @@ class NodeProcess implements RunningNode, AdminNode {
       },
     );
     this.#node = node;
-    await node.start((parts) => {
-      new LeaderAdmin(parts);
-      this.#adminApi().servePeers(parts);
-      this.#server = new ClientServer(parts, {
-        clock: this.#clock,
-        logger: this.#logger,
-        metrics: this.#metrics,
-        buffers: this.#buffers,
-        scratch: new RealScratchFile(`${settings.dataDir}/spill`),
-        recompressor: this.#recompressor,
-        softwareVersion: SOFTWARE_VERSION,
-        security: {
-          ...accessOptionsOf(settings, this.#logger),
-          scram: scramMathOf(crypto),
-          verifyToken: this.#verifyToken,
-          random: this.#random,
-          audit: this.#audit,
-        },
-        limits: limitsOf(settings),
-        http: httpApiOptionsOf(settings, this.#random),
-        ...this.#schemas.serverOptions(this.#random),
-      });
-      watchEventLoop(this.#clock, parts);
-      this.#server.groupLag.start(settings.groupMetricsMax);
-    });
+    this.#nodeStops.defer('closing the disk', () => node.stop());
+    await node.start((parts) => this.#serve(parts));
     this.#registeredMs = this.#clock.monotonicMs();
     this.#announce(node.parts);
+  }
+
+  #serve(parts: NodeParts): void {
+    const settings = this.#settings;
+    new LeaderAdmin(parts);
+    this.#adminApi().servePeers(parts);
+    const server = realClientServer(parts, {
+      settings,
+      clock: this.#clock,
+      random: this.#random,
+      logger: this.#logger,
+      metrics: this.#metrics,
+      buffers: this.#buffers,
+      recompressor: this.#recompressor,
+      audit: this.#audit,
+      verifyToken: this.#verifyToken,
+      schemas: this.#schemas,
+    });
+    this.#server = server;
+    this.#nodeStops.defer('sending clients away', () => server.stop());
+    watchEventLoop(this.#clock, parts);
+    server.groupLag.start(settings.groupMetricsMax);
   }
 
   /** Publishes the addresses of its extra listeners, so that every node can advertise them. */
@@ -446,7 +429,7 @@ class NodeProcess implements RunningNode, AdminNode {
   async #retire(removal: WalrusError): Promise<void> {
     this.#removal = removal;
     this.#logger.log('warn', removal.message, { code: removal.code });
-    await this.#closeNode(new Shutdown(this.#clock, this.#logger));
+    await this.#nodeStops.run();
   }
 
   async stop(): Promise<void> {
@@ -465,27 +448,9 @@ class NodeProcess implements RunningNode, AdminNode {
     this.#end(null);
   }
 
-  async #closeNode(shutdown: Shutdown): Promise<void> {
-    await this.#clientPorts.close();
-    this.#server?.stop();
-    await shutdown.step('closing the schema registry', CLOSE_MS_MAX, () => this.#schemas.close());
-    await shutdown.step('closing the disk', CLOSE_MS_MAX, async () => this.#node?.stop());
-    this.#stores.close();
-    await shutdown.step('ending compaction', CLOSE_MS_MAX, () => this.#compactor.close());
-    await shutdown.step('ending recompression', CLOSE_MS_MAX, () => this.#recompressor.close());
-    await shutdown.step('ending the reading thread', CLOSE_MS_MAX, () => this.#unpacker.close());
-    await shutdown.step('closing the peer port', CLOSE_MS_MAX, () => this.#transport.stop());
-  }
-
   async #close(): Promise<void> {
-    const shutdown = new Shutdown(this.#clock, this.#logger);
-    if (this.#removal === null) await this.#closeNode(shutdown);
-    await shutdown.step('closing the http port', CLOSE_MS_MAX, async () => this.#http?.close());
-    await shutdown.step('closing connections', CLOSE_MS_MAX, () =>
-      this.#network.close(LINGER_MS_MAX),
-    );
-    this.#audit.flush();
-    this.#clock.end();
+    await this.#nodeStops.run();
+    await this.#processStops.run();
   }
 }
 

@@ -1,7 +1,7 @@
 /**
  * One Walrus node, put together from its parts and running on an injected world: the same code runs
- * in the simulator and in a process. It owns the order of starting (disk, Raft, registration,
- * serving) and stopping.
+ * in the simulator and in a process. It owns the order of starting: disk, Raft, registration,
+ * serving. Its services (`assembly.ts`) stop in the reverse order of their construction.
  *
  * A node serves nothing before the metadata has registered this boot of this disk (I1-I3) and this
  * is recorded on the disk (ADR 0101). Its Raft server promises nothing before its peers have
@@ -10,97 +10,40 @@
 import { assert } from '../base/assert.ts';
 import { isBelowFloor } from '../base/cluster/features.ts';
 import { BatchingClock } from '../base/scheduling/batchingClock.ts';
-import type { BufferPool } from '../base/binary/bufferPool.ts';
-import type { Clock } from '../base/system/clock.ts';
-import type { QueuedDisk } from '../base/system/diskQueue.ts';
 import { WalrusError } from '../base/errors.ts';
-import type { Logger } from '../base/system/log.ts';
-import type { PeerTransport } from '../base/system/network.ts';
-import type { OpenStore } from '../base/system/objectStore.ts';
-import type { Random } from '../base/system/random.ts';
-import { encodeOpen } from '../protocol/peer/append.ts';
 import type { BootstrapRequest } from '../protocol/admin/types.ts';
-import { NODE_FACTS, NODE_HEAP } from '../protocol/peer/nodeFacts.ts';
-import { CLUSTER_INFO } from '../protocol/peer/requests.ts';
-import { remoteAccess } from './tiering/remoteAccess.ts';
+import { NODE_HEAP } from '../protocol/peer/nodeFacts.ts';
 import { restoreIfNew } from './restore/backupRestore.ts';
 import { RestoreProgress } from './restore/restoreProgress.ts';
 import { OPEN_ACCESS } from './config/accessMode.ts';
 import { AccessModeWatch } from './start/accessModeWatch.ts';
-import { BootAdmission, serveBoots } from './start/bootAdmission.ts';
-import { ClusterEntry, isBootRegistered, onceRegistered } from './start/clusterEntry.ts';
+import { ClusterEntry } from './start/clusterEntry.ts';
 import type { NodeParts } from './start/nodeParts.ts';
-import { Controller } from './controller/controller.ts';
-import type { CompactorPort } from './compaction/compactor.ts';
-import type { Unpacker } from './storage/read/batchUnpacker.ts';
-import { DiskSpace } from './segments/diskSpace.ts';
-import { Drain } from './segments/lead/drain.ts';
-import { Heartbeat } from './segments/heartbeat.ts';
-import { RaftMetadata } from './metadata/metadataService.ts';
-import { nodeFacts, nodeReport } from './segments/nodeReport.ts';
-import { serveReplicas } from './segments/replicaService.ts';
-import { SegmentManager } from './segments/lead/segmentManager.ts';
-import { transactionParts } from './segments/transactions/transactionParts.ts';
-import type { Metrics } from './metrics/metrics.ts';
-import { RaftDriver } from './raft/driver/raftDriver.ts';
-import { serverId } from './raft/types.ts';
-import type { Configuration } from './raft/types.ts';
-import { RAFT_DIRECTORY } from './rescue/markers.ts';
 import { DiskGeneration } from './start/diskGeneration.ts';
 import { GenerationWatch } from './start/generationWatch.ts';
 import { restoreReplicas } from './start/replicaRestore.ts';
-import { watchQuorum } from './start/quorumWatch.ts';
-import { MissingTopics } from './metadata/missingTopics.ts';
-import { DroppedBatches } from './metrics/droppedBatches.ts';
-import { ReachedBounds } from './metrics/reachedBounds.ts';
 import { DiskPreparation } from './start/diskPreparation.ts';
 import { REPLAY_BYTES_MAX } from './replication/replayBudget.ts';
-import { ReplicaHost } from './replication/replicaHost.ts';
 import { Bundler } from './peers/bundler.ts';
 import { ReplicationSender } from './peers/replicationSender.ts';
-import { Health } from './peers/health/health.ts';
 import { Starvation } from './peers/starvation.ts';
 import { TransportPeerRpc } from './peers/peerRpc.ts';
-import { encodeRaftEnvelope } from './peers/raftEnvelope.ts';
-import { backgroundBudget, upkeepParts } from './start/upkeepParts.ts';
 import { MetadataStateMachine } from './state/metadataStateMachine.ts';
 import { unsealedSegmentsOn } from './state/queries.ts';
-import type { ReplicaPlace } from './state/types.ts';
 import { DiskOpening } from './start/diskOpening.ts';
 import type { Engine } from './storage/engine.ts';
 import type { DiskIdentity } from './storage/types.ts';
-import { routePeerMessages } from './start/peerMessages.ts';
 import type { WalrusNodeOptions } from './start/nodeOptions.ts';
 import { createCluster } from './start/clusterCreation.ts';
 import { FoundingCheck } from './start/foundingCheck.ts';
 import { describeFloorWait } from './start/levelFloor.ts';
+import { type Foundation, assembleNode } from './start/assembly.ts';
+import { Stops } from './start/stops.ts';
+import type { World } from './start/world.ts';
 import { Seeding } from './start/seeding.ts';
 
 /** The pause between two attempts to begin the metadata, and two looks at its feature level. */
 const RETRY_MS = 50;
-
-/** The environment that a node runs on. */
-export interface World {
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly disk: QueuedDisk;
-  readonly logger: Logger;
-  readonly transport: PeerTransport;
-  readonly metrics: Metrics;
-  /** Large buffers of batches and frames that pass through. */
-  readonly buffers: BufferPool;
-  /** Where compaction decodes and filters records. */
-  readonly compactor: CompactorPort;
-  /** Verifies old records for fetches. Default: the node's own thread. */
-  readonly unpacker?: Unpacker;
-  readonly openStore: OpenStore;
-  /** The limit of the heap, if there is one. */
-  readonly heapBytes?: number | undefined;
-  /** The CPU time that the process has used so far. */
-  readonly cpuMs?: () => number;
-  /** The node cannot continue: its disk failed, or the metadata refuses it. Called once. */
-  onFatal(error: WalrusError): void;
-}
 
 export class WalrusNode {
   readonly seeding: Seeding;
@@ -108,6 +51,7 @@ export class WalrusNode {
   readonly restoring: RestoreProgress;
   readonly #options: WalrusNodeOptions;
   readonly #world: World;
+  readonly #stops = new Stops();
   readonly #bundler: Bundler;
   readonly #sender: ReplicationSender;
   readonly #rpc: TransportPeerRpc;
@@ -120,7 +64,8 @@ export class WalrusNode {
   readonly #founding: FoundingCheck;
   readonly #accessMode: AccessModeWatch;
   #parts: NodeParts | null = null;
-  #isStopped = false;
+  /** Resolves once a stop has closed the disk. */
+  #closed = Promise.resolve();
   /** The metadata has this boot. The node may still wait for the feature level. */
   #hasJoined = false;
   #isRegistered = false;
@@ -146,35 +91,15 @@ export class WalrusNode {
       graceMsOf: (address, scope) => this.#starvation.graceMsOf(address, scope),
     });
     this.#rpc.handle(NODE_HEAP, () => ({ heapBytes: world.heapBytes ?? 0 }));
-    this.#starvation = new Starvation({ ...world, rpc: this.#rpc });
-    this.#entry = new ClusterEntry({ ...this.#options, clock, logger, rpc: this.#rpc });
+    this.#starvation = this.#stops.add(new Starvation({ ...world, rpc: this.#rpc }));
+    const entry = new ClusterEntry({ ...this.#options, clock, logger, rpc: this.#rpc });
+    this.#entry = this.#stops.add(entry);
     const joins = join.length > 0;
-    const entry = this.#entry;
     this.#generation = new DiskGeneration(world, (address) => {
       if (!join.includes(address)) join.push(address);
     });
-    this.#generationWatch = new GenerationWatch({
-      clock,
-      logger,
-      rpc: this.#rpc,
-      generation: this.#generation,
-      sessionTimeoutMs: options.timing.sessionTimeoutMs,
-      node: () => ({
-        clusterId: this.clusterId,
-        parts: this.#parts,
-        isRegistered: this.#isRegistered,
-        isWaiting: this.#preparation.isWaiting,
-      }),
-    });
+    this.#generationWatch = this.#watchGenerations();
     transport.setGrace?.(() => this.#starvation.ownGraceMs);
-    transport.setMembership?.({
-      clusterId: () => this.#peerId,
-      standing: () => this.#generationWatch.standing(),
-      onMismatch: (peer) => {
-        this.seeding.meet(peer.clusterId);
-        this.#generationWatch.meet(peer);
-      },
-    });
     const parts = (): NodeParts | null => this.#parts;
     const pause = (ms: number): Promise<void> => entry.pause(ms);
     const founding = (this.#founding = new FoundingCheck(this.#options, { ...world, pause }));
@@ -198,6 +123,32 @@ export class WalrusNode {
       seeding: this.seeding,
       generation: this.#generation,
     });
+  }
+
+  #watchGenerations(): GenerationWatch {
+    const { clock, logger, transport } = this.#world;
+    const watch = new GenerationWatch({
+      clock,
+      logger,
+      rpc: this.#rpc,
+      generation: this.#generation,
+      sessionTimeoutMs: this.#options.timing.sessionTimeoutMs,
+      node: () => ({
+        clusterId: this.clusterId,
+        parts: this.#parts,
+        isRegistered: this.#isRegistered,
+        isWaiting: this.#preparation.isWaiting,
+      }),
+    });
+    transport.setMembership?.({
+      clusterId: () => this.#peerId,
+      standing: () => watch.standing(),
+      onMismatch: (peer) => {
+        this.seeding.meet(peer.clusterId);
+        watch.meet(peer);
+      },
+    });
+    return this.#stops.add(watch);
   }
 
   get #peerId(): string {
@@ -260,7 +211,7 @@ export class WalrusNode {
     this.#throwIfStopped(); // otherwise, a disk would be opened that nobody closes
     const storage = await this.#openStorage();
     this.#world.transport.dropForeignPeers?.();
-    const parts = this.#open(storage, isCreator);
+    const parts = this.#assemble(storage, isCreator);
     this.#parts = parts;
     // Old metadata would bring back replicas whose deletion this disk has already confirmed.
     parts.repair.hold(true);
@@ -321,34 +272,13 @@ export class WalrusNode {
 
   /** @throws {WalrusError} SHUTTING_DOWN */
   #throwIfStopped(): void {
-    if (this.#isStopped) throw new WalrusError('SHUTTING_DOWN', 'The node is stopping');
+    if (this.#stops.hasRun) throw new WalrusError('SHUTTING_DOWN', 'The node is stopping');
   }
 
   /** Stops at once. What was acknowledged is durable anyway. */
   async stop(): Promise<void> {
-    if (this.#isStopped) return;
-    this.#isStopped = true;
-    this.#entry.stop();
-    this.#generationWatch.stop();
-    const parts = this.#parts;
-    if (parts === null) return;
-    this.#starvation.stop();
-    parts.health.stop();
-    parts.session.stop();
-    parts.markers.stop();
-    parts.segments.stop();
-    parts.host.stop();
-    parts.controller.stop();
-    parts.repair.stop();
-    parts.scrub.stop();
-    parts.deletion.stop();
-    parts.cleaner.stop();
-    parts.tiering.stop();
-    parts.drain.end();
-    parts.admission.stop();
-    parts.quorum.cancel();
-    parts.raft.stop();
-    await parts.storage.close(this.#accessMode.settle().then(() => parts.raft.closed));
+    this.#stops.run();
+    await this.#closed;
   }
 
   #openStorage(): Promise<Engine> {
@@ -361,219 +291,26 @@ export class WalrusNode {
     return this.opening.open(options, () => this.#throwIfStopped());
   }
 
-  #open(storage: Engine, isCreator: boolean): NodeParts {
-    const { clock, disk, logger, random } = this.#world;
-    const { nodeId, addresses, journal, timing } = this.#options;
-    const { identity } = storage;
-    const self: ReplicaPlace = { nodeId, diskId: identity.diskId };
-    const stateMachine = this.#stateMachine;
-    // This comes before any other listener, so that nothing leads, serves or answers because of a
-    // registration that is not recorded on the disk yet. Below the floor, the disk stays as it is.
-    stateMachine.onApplied(() => {
-      if (isBelowFloor(stateMachine.metadata)) return;
-      if (isBootRegistered(stateMachine.metadata, identity)) storage.noteRegistered();
-      storage.enableJournal(journal);
+  #assemble(storage: Engine, isCreator: boolean): NodeParts {
+    // The disk stays locked until the writes of the access mode and of Raft have ended, too.
+    this.#stops.defer(() => {
+      this.#closed = storage.close(this.#accessMode.settle().then(() => this.#parts?.raft.closed));
     });
-    const metadata = new RaftMetadata({
-      clock,
+    const foundation: Foundation = {
+      world: this.#world,
+      options: this.#options,
+      stops: this.#stops,
       rpc: this.#rpc,
+      bundler: this.#bundler,
+      sender: this.#sender,
       starvation: this.#starvation,
-      stateMachine,
-    });
-    const id = serverId(nodeId, identity.diskId);
-    const bootstrap: Configuration = { voters: [{ id, address: addresses.peer }], learners: [] };
-    const raft = new RaftDriver({
-      id,
-      address: addresses.peer,
-      bootstrap: isCreator ? bootstrap : null,
-      // An earlier boot was registered: what Raft has applied here shows it.
-      hasHistory: identity.bootEpoch > 1,
-      disk,
-      directory: RAFT_DIRECTORY,
-      clock,
-      random,
-      stateMachine: metadata.stateMachine,
-      logger,
-      send: (to, parts) => {
-        this.#world.transport.sendUrgent(to.address, [encodeRaftEnvelope(id, to.id), ...parts]);
-      },
-      onFatal: (error) => this.#world.onFatal(error),
-      graceTicks: () =>
-        Math.ceil(this.#starvation.graceMsOf(metadata.leaderAddress) / timing.raftTickMs),
-      settings: { ...this.#options.raft, tickMs: timing.raftTickMs },
-      raftOptions: {
-        electionTicksMin: timing.electionTicks,
-        electionTicksMax: 2 * timing.electionTicks,
-        heartbeatTicks: timing.heartbeatTicks,
-      },
-    });
-    metadata.attach(raft);
-    const core = { identity, self, storage, raft, metadata, generation: this.#generation };
-    return this.#assemble(core);
-  }
-
-  #assemble(
-    core: Pick<NodeParts, 'identity' | 'self' | 'storage' | 'raft' | 'metadata' | 'generation'>,
-  ): NodeParts {
-    const world = this.#world;
-    const { clock, logger, random } = world;
-    const { identity, self, storage, raft, metadata } = core;
-    const rpc = this.#rpc;
-    const background = backgroundBudget(clock, this.#options, () => this.parts);
-    const host = new ReplicaHost({
-      storage,
-      clock,
-      logger,
-      metadata: () => metadata.state,
-      sendAck: (address, ack) => this.#sender.sendAck(address, ack),
-      onSynced: (receivedMs, nowMs) => background.noteWrite('follower', receivedMs, nowMs),
-    });
-    const { timing, moves, join, addresses } = this.#options;
-    const session = new Heartbeat({
-      clock,
-      logger,
-      rpc,
-      metadata,
-      intervalMs: timing.heartbeatIntervalMs,
-      leaseMs: timing.leaseMs,
-      starvation: this.#starvation,
-      describe: () => nodeReport(this.parts, this.parts.drain.isDraining),
-      confirm: () => this.#entry.confirm({ identity, metadata }),
+      entry: this.#entry,
+      generation: this.#generation,
+      stateMachine: this.#stateMachine,
+      peerId: () => this.#peerId,
+      parts: () => this.parts,
       onRefused: (error) => this.#refused(error),
-    });
-    raft.onChange(() => session.followLeader());
-    const bounds = new ReachedBounds(clock);
-    const space = new DiskSpace({
-      bounds,
-      heapBytes: world.heapBytes,
-      clock,
-      logger,
-      self,
-      storage,
-      metadata,
-      marks: this.#options.space,
-    });
-    const segments = new SegmentManager({
-      background,
-      starvation: this.#starvation,
-      space,
-      self,
-      bootEpoch: identity.bootEpoch,
-      clock,
-      logger,
-      metadata,
-      session,
-      host,
-      rpc,
-      metrics: world.metrics,
-      buffers: world.buffers,
-      sendAppend: (to, header, batches, onReleased) => {
-        const node = metadata.state.nodes.get(to.nodeId);
-        if (node) this.#sender.sendAppend(node.peerAddress, header, batches, onReleased);
-      },
-      sendNotice: (to, notice) => {
-        const node = metadata.state.nodes.get(to.nodeId);
-        if (node) this.#sender.sendNotice(node.peerAddress, notice);
-      },
-      sendOpen: (to, open) => {
-        const node = metadata.state.nodes.get(to.nodeId);
-        if (node) this.#bundler.send(node.peerAddress, [encodeOpen(open)]);
-      },
-    });
-    const starvation = this.#starvation;
-    const health = new Health({
-      ...world,
-      bounds,
-      self,
-      storage,
-      raft,
-      metadata,
-      rpc,
-      session,
-      starvation,
-      timing,
-    });
-    const controller = new Controller({
-      ...world,
-      raft,
-      metadata,
-      rpc,
-      session,
-      starvation,
-      health,
-      timing,
-      moves,
-      bounds,
-      background,
-    });
-    serveReplicas(onceRegistered(rpc, storage), { host, metadata, background });
-    serveBoots({ rpc, identity, raft, metadata: () => metadata.state });
-    const { featureLevelMax } = this.#stateMachine;
-    rpc.handle(NODE_FACTS, () => nodeFacts({ storage, space, raft }, clock, featureLevelMax));
-    rpc.handle(CLUSTER_INFO, () => ({
-      clusterId: this.#peerId,
-      leaderAddress: metadata.leaderAddress ?? '',
-    }));
-    const drain = new Drain({
-      clock,
-      logger,
-      identity,
-      raft,
-      metadata,
-      session,
-      segments,
-      controller,
-      bounds,
-      leaderlessMs: timing.leaderlessMs,
-      heartbeatIntervalMs: timing.heartbeatIntervalMs,
-    });
-    const remote = remoteAccess({ ...world, self, metadata, settings: this.#options.tiering });
-    const transactions = transactionParts({
-      ...world,
-      self,
-      metadata,
-      rpc,
-      host,
-      session,
-      segments,
-      health,
-      remote,
-    });
-    const services = {
-      ...core,
-      ...transactions,
-      rpc,
-      host,
-      starvation,
-      transport: world.transport,
-      space,
-      session,
-      segments,
-      controller,
-      drain,
-      remote,
-      bounds,
-      background,
-      missingTopics: new MissingTopics({ clock, logger, metadata }),
-      droppedBatches: new DroppedBatches(world),
-      health,
     };
-    const stateMachine = this.#stateMachine;
-    const upkeep = upkeepParts({ ...world, ...services, stateMachine }, this.#options);
-    const admission = new BootAdmission({
-      clock,
-      random,
-      logger,
-      rpc,
-      identity,
-      raft,
-      join,
-      ownAddress: addresses.peer,
-      waitForAllMs: timing.electionTicks * timing.raftTickMs,
-      onRefused: (error) => this.#refused(error),
-    });
-    const parts = { ...services, ...upkeep, admission, quorum: watchQuorum(raft, world) };
-    routePeerMessages(rpc, parts);
-    return parts;
+    return assembleNode(foundation, storage, isCreator);
   }
 }

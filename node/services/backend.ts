@@ -32,6 +32,7 @@ import { LogProgress } from '../log/read/progress.ts';
 import { Router } from '../log/router.ts';
 import type { Authorizer } from '../security/authorizer.ts';
 import type { ServerContext } from '../server/serverContext.ts';
+import { Stops } from '../start/stops.ts';
 import { AccessAdmin } from './admin/accessAdmin.ts';
 import { ClusterAdmin } from './admin/clusterAdmin.ts';
 import { ClusterClients } from './admin/clusterClients.ts';
@@ -87,11 +88,12 @@ export class Backend {
   readonly traffic: ClusterTraffic;
   readonly sizes: TopicSizes;
   readonly #queues: AppendQueues;
-  readonly #expiry: GroupExpiry;
+  readonly #stops = new Stops();
 
   /** @param answer - Reports the outcome of a batch of merged values to their writers. */
   constructor(context: ServerContext, authorizer: Authorizer, answer: PutServices['answer']) {
     const { parts, clock } = context;
+    const stops = this.#stops;
     const router = new Router(parts, context.clock);
     const reading = {
       context,
@@ -101,23 +103,23 @@ export class Backend {
     };
     this.context = context;
     this.router = router;
-    this.#expiry = new GroupExpiry(context);
-    const committer = new OffsetCommitter(parts.metadata, this.#expiry, (commits) => ({
+    const expiry = stops.add(new GroupExpiry(context));
+    const committer = new OffsetCommitter(parts.metadata, expiry, (commits) => ({
       type: 'CommitPositions',
       commits,
     }));
     this.committed = new CommittedOffsets(context, router, committer);
-    this.coordinator = new GroupCoordinator(context, this.#expiry);
+    this.coordinator = stops.add(new GroupCoordinator(context, expiry));
     const { coordinator } = this;
-    this.transactions = new Transactions({ context, router, coordinator, expiry: this.#expiry });
+    this.transactions = new Transactions({ context, router, coordinator, expiry });
     this.producerIds = new ProducerIds(parts.metadata, clock);
     serveLeaderProducers(context);
-    this.#queues = new AppendQueues(context, router);
+    this.#queues = stops.add(new AppendQueues(context, router));
     this.appender = new Appender(context, router, this.#queues);
     this.topics = new TopicAdmin(context, router);
     this.offsets = new OffsetLookup(reading);
     this.movedKeys = new MovedKeys(reading, this.offsets);
-    this.cursors = new SharedCursors({ ...reading, committer });
+    this.cursors = stops.add(new SharedCursors({ ...reading, committer }));
     this.describe = new DescribeService(context, router);
     this.fetcher = new Fetcher(reading);
     this.deletion = new RecordDeletion(reading, this.offsets);
@@ -130,14 +132,16 @@ export class Backend {
     this.nodes = new NodesAdmin(context);
     const members = new DescribedMembers(context, router, this.coordinator);
     this.describedMembers = members;
-    this.lag = new GroupLag({ ...reading, members, offsets: this.offsets });
-    this.merger = new PutMerger({
-      context,
-      router,
-      producerIds: this.producerIds,
-      queues: this.#queues,
-      answer,
-    });
+    this.lag = stops.add(new GroupLag({ ...reading, members, offsets: this.offsets }));
+    this.merger = stops.add(
+      new PutMerger({
+        context,
+        router,
+        producerIds: this.producerIds,
+        queues: this.#queues,
+        answer,
+      }),
+    );
     this.membership = new Membership(router, this.coordinator);
     this.watch = new TopicWatch(context);
     this.verification = new ReplicaVerification(context, router);
@@ -151,9 +155,9 @@ export class Backend {
     }));
     parts.rpc.handle(COUNT_COORDINATOR_SEEKERS, () => ({ count: 0 }));
     const deadLetters = new DeadLetters(context, this.appender, authorizer);
-    this.shares = new LocalShares(reading, this.fetcher, this.offsets, deadLetters);
+    this.shares = stops.add(new LocalShares(reading, this.fetcher, this.offsets, deadLetters));
     this.shareSessions = new ShareSessions(this.shares);
-    this.shareAdmin = new ShareAdmin(reading, this.offsets, this.#expiry);
+    this.shareAdmin = new ShareAdmin(reading, this.offsets, expiry);
     this.queues = new QueueRouter(reading, this.shares, this.shareAdmin);
   }
 
@@ -169,12 +173,6 @@ export class Backend {
 
   /** Fails pending requests. */
   stop(): void {
-    this.merger.stop();
-    this.#queues.stop();
-    this.cursors.stop();
-    this.coordinator.stop();
-    this.#expiry.stop();
-    this.lag.stop();
-    this.shares.stop();
+    this.#stops.run();
   }
 }

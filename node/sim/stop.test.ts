@@ -1,5 +1,5 @@
 /** Nodes that stop: nothing is left that would keep a real process from ending. */
-import { expect, test } from '@jest/globals';
+import { expect, jest, test } from '@jest/globals';
 import { testSeeds } from '../../base/testing/seeds.ts';
 import { resolveConfig } from '../config/config.ts';
 import { timingOf } from '../config/timing.ts';
@@ -113,3 +113,26 @@ test.each(testSeeds(3))(
     expect(first.process?.timerCount).toBe(0);
   },
 );
+
+test('a node stops each service before those that it uses, and closes its storage last', async () => {
+  const { cluster } = await busyCluster(1);
+  const { node, parts } = cluster.machines[0]!;
+  const order = ['scrub', 'markers', 'controller', 'segments', 'session', 'host', 'raft'] as const;
+  const spies = order.map((name) => jest.spyOn(parts![name], 'stop'));
+  spies.push(jest.spyOn(parts!.storage, 'close'));
+  const stopped = node!.stop();
+  // Nothing is awaited in between: a callback would find half of the node running.
+  const calls = spies.map(({ mock }) => mock.invocationCallOrder[0]);
+  expect(calls).not.toContain(undefined);
+  expect(calls).toEqual(calls.toSorted((a, b) => a! - b!));
+  await cluster.settled(stopped);
+});
+
+test('a simulated kill runs no stop', async () => {
+  const { cluster } = await busyCluster(1);
+  const machine = cluster.machines[0]!;
+  const close = jest.spyOn(machine.parts!.storage, 'close');
+  cluster.kill(machine);
+  await cluster.run(1000);
+  expect(close).not.toHaveBeenCalled();
+});

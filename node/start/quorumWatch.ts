@@ -8,10 +8,10 @@ import type { RaftDriver } from '../raft/driver/raftDriver.ts';
 const FIRST_WARNING_MS = 15_000;
 const REPEAT_MS = 300_000;
 
-/** Cancel it when the node stops. */
-export interface QuorumWatch extends Timer {
+export interface QuorumWatch {
   /** Whether there has been no leader for too long. */
   isLost(): boolean;
+  stop(): void;
 }
 
 /** Begins to watch. */
@@ -40,7 +40,7 @@ export function watchQuorum(
   update();
   return {
     isLost: () => isLost,
-    cancel: () => {
+    stop: () => {
       isStopped = true;
       update();
     },

@@ -13,6 +13,7 @@ import { StoreJobs } from '../backup/storeJobs.ts';
 import type { TieringOptions } from '../backup/storeJobs.ts';
 import type { WalrusNodeOptions } from './nodeOptions.ts';
 import type { NodeParts } from './nodeParts.ts';
+import type { Stops } from './stops.ts';
 import { COLLECT_LOAD } from '../../protocol/peer/load.ts';
 import { LoadMeter } from '../metrics/loadMeter.ts';
 
@@ -41,18 +42,24 @@ export function backgroundBudget(
   });
 }
 
-export function upkeepParts(parts: Needed, { scrub, compaction }: WalrusNodeOptions): Upkeep {
+export function upkeepParts(
+  parts: Needed,
+  { scrub, compaction }: WalrusNodeOptions,
+  stops: Stops,
+): Upkeep {
   const shared = { ...parts, diskId: parts.self.diskId };
   const load = new LoadMeter(parts.clock);
   parts.rpc.handle(COLLECT_LOAD, (request) => load.collect(request));
-  const repair = new Repair(shared);
+  const repair = stops.add(new Repair(shared));
   parts.rpc.handle(REPLICA_REPORT, () => inTurns(parts.clock, replicaReport({ ...parts, repair })));
   return {
     load,
     repair,
-    scrub: new Scrub({ ...shared, settings: scrub }),
-    deletion: new Deletion(shared),
-    cleaner: new Cleaner({ ...shared, producers: parts.segments.producers, settings: compaction }),
-    tiering: new StoreJobs({ ...shared, ...parts.remote }),
+    scrub: stops.add(new Scrub({ ...shared, settings: scrub })),
+    deletion: stops.add(new Deletion(shared)),
+    cleaner: stops.add(
+      new Cleaner({ ...shared, producers: parts.segments.producers, settings: compaction }),
+    ),
+    tiering: stops.add(new StoreJobs({ ...shared, ...parts.remote })),
   };
 }

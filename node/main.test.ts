@@ -1,0 +1,112 @@
+/** The order in which a node's process stops, also after a start that has failed. */
+import { afterEach, expect, jest, test } from '@jest/globals';
+import { once } from 'node:events';
+import fs from 'node:fs';
+import net from 'node:net';
+import os from 'node:os';
+import path from 'node:path';
+import { freePorts } from '../base/testing/ports.ts';
+import { resolveConfig } from './config/config.ts';
+import { runNode } from './main.ts';
+import { Shutdown } from './start/shutdown.ts';
+
+afterEach(() => {
+  jest.restoreAllMocks();
+});
+
+function createFolder() {
+  return fs.mkdtempDisposableSync(path.join(os.tmpdir(), 'walrus-main-'));
+}
+
+function start(folder: string, [client, peer, http]: readonly number[]) {
+  const argv = [
+    `--client-port=${client!}`,
+    `--peer-port=${peer!}`,
+    `--http-port=${http!}`,
+    `--data-dir=${folder}/data`,
+    `--log-file=${folder}/log`,
+  ];
+  return runNode(resolveConfig({ argv, env: {} }).settings);
+}
+
+async function occupy(port: number): Promise<net.Server> {
+  const server = net.createServer();
+  await once(server.listen(port, '127.0.0.1'), 'listening');
+  return server;
+}
+
+async function expectFree(ports: readonly number[]): Promise<void> {
+  for (const port of ports) {
+    await using server = await occupy(port);
+    expect(server.listening).toBe(true);
+  }
+}
+
+test('a node hands over, sends clients away, closes its disk, and then its other ports', async () => {
+  using folder = createFolder();
+  const ports = await freePorts(3);
+  const node = await start(folder.path, ports);
+  await node.registered;
+  const step = jest.spyOn(Shutdown.prototype, 'step');
+  await node.stop();
+  expect(step.mock.calls.map(([name]) => name)).toEqual([
+    'finishing requests',
+    'handing segments over',
+    'handing the metadata over',
+    'sending clients away',
+    'closing the disk',
+    'closing the client ports',
+    'closing the schema registry',
+    'closing the object stores',
+    'ending compaction',
+    'ending recompression',
+    'ending the reading thread',
+    'closing the peer port',
+    'closing the http port',
+    'closing connections',
+    'flushing the audit log',
+    'cancelling timers',
+  ]);
+  const again = await start(folder.path, ports);
+  await again.registered;
+  await again.stop();
+});
+
+test('a node that cannot open its last port closes the others', async () => {
+  using folder = createFolder();
+  const ports = await freePorts(3);
+  await using taken = await occupy(ports[2]!);
+  await expect(start(folder.path, ports)).rejects.toMatchObject({ code: 'ADDRESS_IN_USE' });
+  expect(taken.listening).toBe(true);
+  await expectFree(ports.slice(0, 2));
+});
+
+test('a node that cannot open its Raft log closes its ports, and unlocks its disk', async () => {
+  using folder = createFolder();
+  const ports = await freePorts(3);
+  const first = await start(folder.path, ports);
+  await first.registered;
+  await first.stop();
+  const raft = path.join(folder.path, 'data', 'raft');
+  fs.cpSync(raft, `${folder.path}/intact`, { recursive: true });
+  for (const name of fs.readdirSync(raft))
+    fs.writeFileSync(path.join(raft, name), 'x'.repeat(4096));
+  const failed = await start(folder.path, ports);
+  expect(await failed.ended).not.toBeNull();
+  await expectFree(ports);
+  fs.cpSync(`${folder.path}/intact`, raft, { recursive: true });
+  const repaired = await start(folder.path, ports);
+  await repaired.registered;
+  await repaired.stop();
+});
+
+test('a node that is stopped before it has opened its disk leaves it unlocked', async () => {
+  using folder = createFolder();
+  const ports = await freePorts(3);
+  const early = await start(folder.path, ports);
+  await early.stop();
+  await expect(early.registered).rejects.toMatchObject({ code: 'SHUTTING_DOWN' });
+  const node = await start(folder.path, ports);
+  await node.registered;
+  await node.stop();
+});
