@@ -30,7 +30,7 @@ jobs:
       fail-fast: false
       matrix:
         command:
-          - verify --only workflows full isolated package containers release examples console sso
+          - verify --only workflows site full isolated package containers release examples console sso
           - verify --only chaos tiering upgrade schemas
           - verify --only kafka
           - verify --only k8s
@@ -55,11 +55,10 @@ jobs:
           status=0
           sudo env "PATH=$PATH" .ci/${{ matrix.command }} --minutes 330 || status=$?
           if ((status != 3)); then exit "$status"; fi
-          echo '::warning::Some suites are still due'
-      # Append these to the repository's files of the same names, and commit them.
+          echo '::warning::Some suites did not run'
       - uses: actions/upload-artifact@b7c566a772e6b6bfb58ed0dc250532a479d7789f # v6.0.0
-        if: always()
+        if: failure()
         with:
-          name: records-${{ strategy.job-index }}
-          path: .ci/*.jsonl
+          name: logs-${{ strategy.job-index }}
+          path: .cache/ci/
           include-hidden-files: true

@@ -13,7 +13,6 @@ import { Cluster } from '../launcher/cluster.ts';
 import { pause, waitFor } from '../../scripts/tools/wait.ts';
 import { WALRUS } from '../launcher/nodeProcess.ts';
 
-const ROOT = path.resolve(__dirname, '..', '..');
 const PARTITIONS = 6;
 const TEST_MS_MAX = 180_000;
 const SHARED_MS_MAX = 30_000;

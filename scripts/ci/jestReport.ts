@@ -52,3 +52,11 @@ export function describeFailures(files: readonly FileReport[]): string[] {
       return `${name}: ${message.trim().replaceAll(/\s+/g, ' ').slice(0, FAILURE_CHARACTERS_MAX)}`;
     });
 }
+
+/** Names the files that match a regular expression and have skipped a test; null if none has. */
+export function describeSkips(files: readonly FileReport[], pattern: string): string | null {
+  const names = files
+    .filter((file) => new RegExp(pattern).test(file.name) && countTests([file]).skipped > 0)
+    .map(({ name }) => name);
+  return names.length === 0 ? null : `no test may be skipped in ${names.join(', ')}`;
+}

@@ -11,12 +11,12 @@ import { EXIT, formatCounts, formatResult } from './results.ts';
 import type { Result } from './results.ts';
 import { runSuite } from './runSuite.ts';
 import type { Run } from './runSuite.ts';
-import { findSearches, regressionTest } from './searches.ts';
+import { findSearches } from './searches.ts';
 import { deadline } from './shell.ts';
 import { commandLine, isSelected } from './suite.ts';
 import type { Suite } from './suite.ts';
 import { CHECK, GATE, INSTALL, VERIFY } from './suites.ts';
-import { formatStatus, readStatus, summarizeStatus, verify } from './verify.ts';
+import { forget, formatStatus, readStatus, summarizeStatus, verify } from './verify.ts';
 
 const ROOT = path.resolve(import.meta.dirname, '../..');
 /** Only a hang, or a very slow machine, takes the gate this long. */
@@ -46,12 +46,11 @@ function startRun(minutes: number): Run {
     signal: AbortSignal.any([interrupt.signal, deadline(minutes, 'the run')]),
     // Rounded up, so that a suite of N minutes fits into `--minutes N`.
     minutesLeft: () => Math.ceil((endMs - performance.now()) / 60_000),
-    now: () => new Date(),
     print,
   };
 }
 
-function select<Item extends Suite>(suites: readonly Item[], { only }: Options): Item[] {
+function select(suites: readonly Suite[], { only }: Options): Suite[] {
   const unknown = only.find((name) => !suites.some((suite) => isSelected(suite, [name])));
   if (unknown !== undefined) throw new Error(`This command has no suite "${unknown}": see --list`);
   return suites.filter((suite) => isSelected(suite, only));
@@ -61,7 +60,7 @@ function isOk({ verdict }: Result): boolean {
   return verdict === 'ok';
 }
 
-function summarize(results: readonly Result[], outstanding: readonly string[]): void {
+function summarize(results: readonly Result[], outstanding: readonly string[] = []): void {
   print('', `Summary after ${(process.uptime() / 60).toFixed(1)} minutes:`);
   print(...results.map(formatResult), ...outstanding, formatCounts(results));
 }
@@ -74,10 +73,8 @@ async function gateCommand(gate: typeof GATE, options: Options): Promise<number>
   }
   const checks = gate.checks.filter((suite) => suite === INSTALL || selected.includes(suite));
   const tests = gate.tests.filter((suite) => selected.includes(suite));
-  const outstanding =
-    gate === GATE ? [...summarizeStatus(readStatus(ROOT, VERIFY)), ...listOpenFailures(ROOT)] : [];
   const results = await runGate(checks, tests, startRun(GATE_MINUTES_MAX));
-  summarize(results, outstanding);
+  summarize(results);
   return results.every(isOk) ? EXIT.ok : EXIT.failed;
 }
 
@@ -90,20 +87,20 @@ async function verifyCommand(options: Options): Promise<number> {
   }
   const run = startRun(options.minutes);
   if ((await runSuite(INSTALL, run)).failed > 0) return EXIT.failed;
-  const results = await verify(suites, run, options.isForced);
+  if (options.wantsRestart) forget(ROOT, suites);
+  const results = await verify(suites, run);
   const status = readStatus(ROOT, suites);
   summarize(results, summarizeStatus(status));
-  if (status.some(({ hasFailed }) => hasFailed)) return EXIT.failed;
-  const isCutShort = options.isForced && results.filter(isOk).length < suites.length;
-  return isCutShort || status.some(({ isDue }) => isDue) ? EXIT.unfinished : EXIT.ok;
+  const outcomes = status.map(({ outcome }) => outcome);
+  if ([...results, ...outcomes].some((each) => each?.verdict === 'FAILED')) return EXIT.failed;
+  return outcomes.includes(undefined) ? EXIT.unfinished : EXIT.ok;
 }
 
 async function exploreCommand(options: Options): Promise<number> {
   if (options.close !== null) {
-    const test = regressionTest(path.relative(ROOT, options.close.file), drawSeed());
-    const results = await closeFailure(options.close.id, test, startRun(options.minutes));
-    summarize(results, listOpenFailures(ROOT));
-    return results.every(isOk) ? EXIT.ok : EXIT.failed;
+    closeFailure(ROOT, options.close);
+    print(...listOpenFailures(ROOT));
+    return EXIT.ok;
   }
   const searches = select(findSearches(), options);
   if (options.wantsList) {

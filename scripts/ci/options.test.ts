@@ -12,7 +12,6 @@ test.each([
   ['verify', '--minutes 0', 'not "0"'],
   ['verify', '--minutes 25m', 'not "25m"'],
   ['verify', '--minutes 1e9', 'not "1e9"'],
-  ['explore', '--close abc', 'Give both --close and --test'],
 ] as const)('%s rejects %s', (command, args, message) => {
   expect(() => parseOptions(command, args.split(' '))).toThrow(message);
 });

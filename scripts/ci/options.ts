@@ -21,10 +21,10 @@ Runs the first part of the gate, which needs only Node.js.
 ${COMMON}`,
 
   verify: `Usage: .ci/verify [options]
-Runs the suites whose inputs have changed since their last pass, the longest overdue first.
-Exit codes: 0 all have passed, 1 one has failed, 2 wrong usage, 3 some are still due.
+Runs the suites that are too long for the gate, and continues where the last run stopped.
+Exit codes: 0 all have passed, 1 one has failed, 2 wrong usage, 3 some are left.
 ${MINUTES}
-  --force          also run suites whose inputs have not changed
+  --restart        first forget the results of the selected suites
 ${COMMON}`,
 
   explore: `Usage: .ci/explore [options]
@@ -32,7 +32,6 @@ Gives new seeds to the simulator's scenarios, the property tests and the fuzzers
 Exit codes: 0 all have passed, 1 a failure is open, 2 wrong usage, 3 some have not finished a turn.
 ${MINUTES}
   --close ID       close a fixed failure instead
-  --test FILE      the file with its new test, which must not depend on the seed
 ${COMMON}`,
 } as const;
 
@@ -43,9 +42,10 @@ export interface Options {
   readonly minutes: number;
   readonly wantsList: boolean;
   readonly wantsHelp: boolean;
-  readonly isForced: boolean;
+  readonly wantsRestart: boolean;
   readonly skipsTests: boolean;
-  readonly close: { readonly id: string; readonly file: string } | null;
+  /** The id of a failure. */
+  readonly close: string | null;
 }
 
 const FLAG = { type: 'boolean' } as const;
@@ -54,29 +54,27 @@ const FLAGS = {
   only: { type: 'string', multiple: true },
   list: FLAG,
   help: FLAG,
-  force: FLAG,
+  restart: FLAG,
   'skip-tests': FLAG,
   minutes: TEXT,
   close: TEXT,
-  test: TEXT,
 } as const;
 
 /** @throws {Error} that says what is wrong with the arguments. */
 export function parseOptions(command: Command, args: string[]): Options {
   const { values, positionals } = parseArgs({ args, options: FLAGS, allowPositionals: true });
-  const { only = [], close: id, test: file } = values;
+  const { only = [], close = null } = values;
   const foreign = Object.keys(values).find((flag) => !USAGE[command].includes(`  --${flag} `));
   if (foreign !== undefined) throw new Error(`Unknown option '--${foreign}'`);
   if (only.length === 0 && positionals.length > 0) throw new Error('Select suites with --only');
-  if ((id === undefined) !== (file === undefined)) throw new Error('Give both --close and --test');
   return {
     only: [...only, ...positionals].flatMap((names) => names.split(',')),
     minutes: parseMinutes(values.minutes),
     wantsList: values.list === true,
     wantsHelp: values.help === true,
-    isForced: values.force === true,
+    wantsRestart: values.restart === true,
     skipsTests: values['skip-tests'] === true,
-    close: id === undefined || file === undefined ? null : { id, file },
+    close,
   };
 }
 

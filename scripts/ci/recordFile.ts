@@ -1,75 +1,46 @@
-/**
- * A file with one JSON object per line. Git merges those in `.ci/` by keeping the lines of both
- * sides (.gitattributes), so a name can repeat, and its latest entry counts.
- */
+/** What `.ci/verify` and `.ci/explore` remember between runs, in a checkout's `.cache/ci/`. */
+import { execFileSync } from 'node:child_process';
 import fs from 'node:fs';
 import path from 'node:path';
 
-export interface Entry {
-  readonly name: string;
-  /** When it was written, in ISO format and UTC. */
-  readonly at: string;
-}
-
-export class RecordFile<Item extends Entry> {
+/** A JSON file of items by name, the least recently written first. */
+export class RecordFile<Item> {
   readonly #file: string;
 
-  /** @param file - Its path from `root`. */
-  constructor(root: string, file: string) {
-    this.#file = path.join(root, file);
+  constructor(root: string, name: string) {
+    this.#file = path.join(root, '.cache', 'ci', `${name}.json`);
   }
 
-  /** @throws {Error} with the line number, if the file is damaged. */
   read(): Map<string, Item> {
-    const text = fs.existsSync(this.#file) ? fs.readFileSync(this.#file, 'utf8') : '';
-    const items = text
-      .split('\n')
-      .flatMap((line, index) => (line.trim() === '' ? [] : [this.#parse(line, index + 1)]))
-      .sort((a, b) => compare(a.at, b.at));
-    return new Map(items.map((item) => [item.name, item]));
+    if (!fs.existsSync(this.#file)) return new Map();
+    return new Map(JSON.parse(fs.readFileSync(this.#file, 'utf8')) as [string, Item][]);
   }
 
-  /** Adds or replaces an entry. An interruption leaves the old file or the new one. */
-  put(item: Item): void {
-    this.#write([...this.read().set(item.name, item).values()]);
+  put(name: string, item: Item): void {
+    const items = this.read();
+    items.delete(name);
+    this.#write(items.set(name, item));
   }
 
-  /** Removes an entry, and with the last one the file. */
-  remove(name: string): void {
-    const items = [...this.read().values()].filter((each) => each.name !== name);
-    if (items.length > 0) this.#write(items);
-    else fs.rmSync(this.#file, { force: true });
+  /** @returns Whether it was there. */
+  remove(name: string): boolean {
+    const items = this.read();
+    const wasThere = items.delete(name);
+    this.#write(items);
+    return wasThere;
   }
 
-  #write(items: Item[]): void {
+  /** An interruption leaves the old file or the new one. */
+  #write(items: ReadonlyMap<string, Item>): void {
     fs.mkdirSync(path.dirname(this.#file), { recursive: true });
-    const lines = items.sort((a, b) => compare(a.name, b.name)).map((each) => JSON.stringify(each));
     const temporary = `${this.#file}.tmp`;
-    fs.writeFileSync(temporary, `${lines.join('\n')}\n`, { flush: true });
+    fs.writeFileSync(temporary, JSON.stringify([...items]), { flush: true });
     fs.renameSync(temporary, this.#file);
   }
-
-  #parse(line: string, number: number): Item {
-    try {
-      const item = JSON.parse(line.trim()) as Partial<Item>;
-      if (typeof item.name === 'string' && typeof item.at === 'string') return item as Item;
-    } catch {
-      // Reported below.
-    }
-    throw new Error(`Line ${number} of ${this.#file} is damaged: fix or delete that line`);
-  }
 }
 
-/** Sorts suites by the time of their entries. Those without one come first, in the given order. */
-export function oldestFirst<Named extends { readonly name: string }>(
-  suites: readonly Named[],
-  entries: ReadonlyMap<string, Entry>,
-): Named[] {
-  const time = ({ name }: Named): string => entries.get(name)?.at ?? '';
-  return suites.toSorted((a, b) => compare(time(a), time(b)));
-}
-
-/** Unlike `localeCompare`, this is the same on every machine. */
-function compare(a: string, b: string): number {
-  return Number(a > b) - Number(a < b);
+/** Names the current commit, with a `+` if a file differs from it. */
+export function describeCommit(root: string): string {
+  const args = ['describe', '--always', '--abbrev=8', '--exclude=*', '--dirty=+'];
+  return execFileSync('git', args, { cwd: root, encoding: 'utf8' }).trim();
 }

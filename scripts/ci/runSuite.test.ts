@@ -50,6 +50,15 @@ describe('runSuite()', () => {
     expect(await runSuite({ ...short, command: 'true' }, run)).toMatchObject({ verdict: 'FAILED' });
   });
 
+  test.each([
+    ['^a', 'FAILED'],
+    ['^b', 'ok'],
+  ])('judges a skip in a.test.ts, where %s may have none, as %s', async (strictTests, verdict) => {
+    const command = run.fakeJest(['passed', 'pending']);
+    const short = suite(command, { tests: '', isShort: true, strictTests });
+    expect(await runSuite(short, run)).toMatchObject({ verdict });
+  });
+
   test('cleans up after a failure, and prints the log', async () => {
     await runSuite(suite('echo oops >&2; exit 3', { cleanup: 'echo removed' }), run);
     expect(run.printed).toMatch(/\| oops\n.*\| removed\nFAILED +a\/b.*exit code 3/s);

@@ -1,7 +1,7 @@
 /** Runs one suite, keeps its log, and judges it. */
 import fs from 'node:fs';
 import path from 'node:path';
-import { countTests, describeFailures, hasFailed, mayRepeat } from './jestReport.ts';
+import { countTests, describeFailures, describeSkips, hasFailed, mayRepeat } from './jestReport.ts';
 import type { FileReport } from './jestReport.ts';
 import { NO_TESTS, formatResult } from './results.ts';
 import type { Counts, Result } from './results.ts';
@@ -27,7 +27,6 @@ export interface Run {
   /** Aborts when the run is interrupted, or its time is up. */
   readonly signal: AbortSignal;
   readonly minutesLeft: () => number;
-  readonly now: () => Date;
   readonly print: (line: string) => void;
 }
 
@@ -44,6 +43,13 @@ export async function runSuite(suite: Suite, run: Run): Promise<Result> {
   }
   run.print(formatResult(result));
   return result;
+}
+
+/** Runs a command as a suite of its own, even if the run has been stopped. */
+export function runCleanup(command: string, run: Run): Promise<Result> {
+  const signal = new AbortController().signal;
+  const suite = { name: 'cleanup', command, minutes: 0, setupMinutes: CLEANUP_MINUTES_MAX };
+  return runSuite(suite, { ...run, signal });
 }
 
 /** Returns the output of a suite's last run. */
@@ -65,7 +71,7 @@ function explainNotRunning({ name, needs }: Suite, run: Run): Result | null {
 
 async function runAndCleanUp(suite: Suite, run: Run): Promise<Result> {
   const { name, minutes, tests, cleanup, setupMinutes = SETUP_MINUTES } = suite;
-  const startMs = run.now().getTime();
+  const startMs = performance.now();
   const log = logPath(suite, run);
   fs.mkdirSync(path.dirname(log), { recursive: true });
   fs.writeFileSync(log, '');
@@ -94,7 +100,7 @@ async function runAndCleanUp(suite: Suite, run: Run): Promise<Result> {
     });
     if (problem !== null) outcome = withProblem(outcome, `cleanup failed: ${problem}`);
   }
-  const result = { ...outcome, name, seconds: (run.now().getTime() - startMs) / 1000 };
+  const result = { ...outcome, name, seconds: (performance.now() - startMs) / 1000 };
   if (isStopped) return { ...result, ...NO_TESTS, verdict: 'stopped' };
   if (result.failed > 0) return { ...result, verdict: 'FAILED' };
   if (tests === undefined) return { ...result, passed: 1, verdict: 'ok' };
@@ -113,14 +119,21 @@ async function runTests(suite: Suite, run: Run, execute: Execute): Promise<Outco
   };
   const [files, problem] = await jest(commandLine(suite));
   const failed = files.filter(hasFailed);
-  if (failed.length === 0 || !failed.every(mayRepeat)) {
-    return withProblem({ ...countTests(files), notes: describeFailures(files) }, problem);
-  }
+  if (failed.length === 0 || !failed.every(mayRepeat)) return judge(suite, files, problem);
   const names = failed.map(({ name }) => quote(name)).join(' ');
   const [again, problemAgain] = await jest(`${suite.command} -i --runTestsByPath ${names}`);
-  const counts = countTests([...files.filter((file) => !hasFailed(file)), ...again]);
-  const notes = [`repeated after a timeout: ${names}`, ...describeFailures(again)];
-  return withProblem({ ...counts, notes }, problemAgain);
+  const outcome = judge(
+    suite,
+    [...files.filter((file) => !hasFailed(file)), ...again],
+    problemAgain,
+  );
+  return { ...outcome, notes: [`repeated after a timeout: ${names}`, ...outcome.notes] };
+}
+
+function judge(suite: Suite, files: readonly FileReport[], problem: string | null): Outcome {
+  const outcome = { ...countTests(files), notes: describeFailures(files) };
+  const skips = suite.strictTests === undefined ? null : describeSkips(files, suite.strictTests);
+  return withProblem(outcome, problem ?? skips);
 }
 
 /** A problem is at least one failure, whatever the tests have reported. */

@@ -17,12 +17,6 @@ export function findSearches(): Suite[] {
   return [...listScenarios().map(scenarioSearch), ...files.map(testSearch), ...EXPLORE];
 }
 
-/** Runs the test that closes a failure. */
-export function regressionTest(file: string, seed: number): Suite {
-  const command = `TEST_EFFORT=full TEST_SEED=${seed} npm test --`;
-  return { name: 'regression', minutes: 5, command, tests: file };
-}
-
 function listScenarios(): string[] {
   const args = ['node/sim/main.ts', '--scenarios'];
   return execFileSync(process.execPath, args, { encoding: 'utf8' }).trim().split('\n');

@@ -16,16 +16,13 @@ export interface Suite {
   readonly tests?: string;
   /** It skips the tests that need TEST_EFFORT=full, which another suite runs. */
   readonly isShort?: boolean;
+  /** A regular expression for the files that may skip no test, even if it `isShort`. */
+  readonly strictTests?: string;
   /** Runs after the command, however that ended. */
   readonly cleanup?: string;
+  /** In `verify`: removes what it shares with its neighbours that have the same cleanup. */
+  readonly sharedCleanup?: string;
   readonly needs?: Requirement;
-}
-
-export interface VerifiedSuite extends Suite {
-  /** Git pathspecs of the files that can change its result. The manual is always left out. */
-  readonly inputs: readonly string[];
-  /** The pages in docs/ whose code blocks it runs, without `.md`. Their prose is no input. */
-  readonly pages?: readonly string[];
 }
 
 /** Returns the command that runs a suite by hand. */

@@ -12,12 +12,11 @@ import { FRAMEWORKS, KAFKA_SUITES } from './kafkaSuites.ts';
 import { findSearches } from './searches.ts';
 import { commandLine, isSelected } from './suite.ts';
 import type { Suite } from './suite.ts';
-import { GATE, KUBERNETES_MINUTES, PAGES, VERIFY } from './suites.ts';
+import { GATE, KUBERNETES_MINUTES, VERIFY } from './suites.ts';
 
 const SEARCHES = findSearches();
 const TEST_FILES = sourceFiles('.test.ts');
 const CONSTANT = [...GATE.checks, ...GATE.tests, ...VERIFY];
-const PAGE_READ = /(?<=(?:read\w*|resolve)\(.*docs(?:\/|', '))[\w-]+(?=\.md')/g;
 
 function read(file: string): string {
   return fs.readFileSync(file, 'utf8');
@@ -25,9 +24,9 @@ function read(file: string): string {
 
 /** Lists the files that the suites with a command run. */
 function filesRun(suites: readonly Suite[], command: string, files: string[]): string[] {
-  const runs = ({ tests = '' }: Suite, file: string): boolean =>
+  const runs = ({ command, tests = '' }: Suite, file: string): boolean =>
     tests === ''
-      ? !isSlow(file)
+      ? !isSlow(file) || command.includes('TEST_EFFORT=')
       : [file, path.resolve(file)].some((each) => new RegExp(tests, 'i').test(each));
   const chosen = suites.filter((suite) => suite.command.includes(command));
   return files.filter((file) => chosen.some((suite) => runs(suite, file)));
@@ -43,9 +42,9 @@ function totalMinutes(suites: readonly Suite[]): number {
 }
 
 describe('the gate', () => {
-  test('fits into 30 minutes', () => {
+  test('fits into 20 minutes', () => {
     const minutes = totalMinutes(GATE.checks) / STATIC_AT_ONCE + totalMinutes(GATE.tests);
-    expect(minutes).toBeLessThanOrEqual(30);
+    expect(minutes).toBeLessThanOrEqual(20);
   });
 
   test('runs every test file', () => {
@@ -58,12 +57,16 @@ describe('the gate', () => {
     expect(filesRun(others, 'npm test', files)).toEqual([]);
   });
 
+  test('runs the guarantees in full, because they have no short form', () => {
+    const files = sourceFiles('.ts').filter((file) => file.startsWith('e2e/guarantees/'));
+    expect(files.filter((file) => /testing\/(effort|testInFull)/.test(read(file)))).toEqual([]);
+  });
+
   test('allows no skip in the guarantees, or in the upgrade from the last release', () => {
     const files = TEST_FILES.filter((file) => /^e2e\/(guarantees|upgrade)\//.test(file));
-    const strict = GATE.tests.filter(({ isShort }) => isShort !== true);
+    const strict = GATE.tests.flatMap(({ strictTests }) => strictTests ?? []);
     expect(files).toContain('e2e/upgrade/upgrade.slow.test.ts');
-    expect(filesRun(strict, 'npm test', files)).toEqual(files);
-    expect(missingFrom(strict, [`TEST_RELEASE=${Object.keys(RELEASES).at(-1)} `])).toEqual([]);
+    expect(files.filter((file) => !strict.some((each) => new RegExp(each).test(file)))).toEqual([]);
   });
 });
 
@@ -96,22 +99,9 @@ describe('verify', () => {
     expect(VERIFY.filter(({ minutes }) => minutes > 20)).toEqual([]);
   });
 
-  test('names only inputs and Kubernetes suites that exist', () => {
-    const inputs = new Set(VERIFY.flatMap((suite) => suite.inputs));
+  test('names only Kubernetes suites that exist', () => {
     const files = Object.keys(KUBERNETES_MINUTES).map((name) => `e2e/${name}.e2e.ts`);
-    const paths = [...inputs, ...files].filter((each) => each !== '.' && !each.startsWith(':!'));
-    expect(paths.filter((each) => fs.globSync(each).length === 0)).toEqual([]);
-  });
-
-  test('counts the examples that a suite reads from the manual as its inputs', () => {
-    const pages = Object.values(PAGES).flat();
-    const readers = sourceFiles('.ts').filter((file) => /^e2e\/.*(?<!\.test)\.ts$/.test(file));
-    const named = readers.flatMap((file) => read(file).match(PAGE_READ) ?? []);
-    expect(named).toContain('kubernetes-quickstart');
-    // k8s/crd/oldest runs no example: it looks for a version number in the prose.
-    expect(named.filter((page) => !pages.includes(page))).toEqual(['kubernetes']);
-    expect(pages.filter((page) => !fs.existsSync(`docs/${page}.md`))).toEqual([]);
-    expect(VERIFY.map(({ name }) => name)).toEqual(expect.arrayContaining(Object.keys(PAGES)));
+    expect(files.filter((file) => !fs.existsSync(file))).toEqual([]);
   });
 
   test('runs each suite in exactly one nightly job', () => {

@@ -8,7 +8,7 @@ import { SOURCES, sourceFiles } from '../sourceFiles.ts';
 import { SEED } from './explore.ts';
 import { FRAMEWORKS, UPSTREAM_MINUTES } from './kafkaSuites.ts';
 import type { Framework } from './kafkaSuites.ts';
-import type { Suite, VerifiedSuite } from './suite.ts';
+import type { Suite } from './suite.ts';
 
 const VERSIONS = Object.keys(RELEASES);
 const LAST_RELEASE = VERSIONS.at(-1) ?? '';
@@ -16,6 +16,7 @@ const SHORT = 'TEST_EFFORT=short npm test --';
 const FULL = 'TEST_EFFORT=full npm test --';
 
 export const INSTALL = row('install', 1, 'bash .ci/install');
+const SIMULATION = row('sim', 1, 'npm run sim -- --seed 1 --count 20 --jobs 2');
 
 /** `npm run check`. The longest static check comes first, so that the others run beside it. */
 export const CHECK = {
@@ -30,35 +31,23 @@ export const CHECK = {
     row('structure', 0.5, `depcruise --config .dependency-cruiser.mjs ${SOURCES.join(' ')}`),
     row('unused', 0.3, 'knip --no-progress'),
   ],
-  tests: [
-    row('test', 4, 'npm test --', { tests: '', isShort: true }),
-    row('sim', 2, 'npm run sim -- --seed 1 --count 20 --jobs 2'),
-  ],
+  tests: [row('test', 4, 'npm test --', { tests: '', isShort: true }), SIMULATION],
 };
 
-/** `.ci/run`. */
+/** `.ci/run`. One run of jest lets the tests that wait overlap those that compute. */
 export const GATE = {
-  checks: [...CHECK.checks, INSTALL, row('site', 1, 'npm run site')],
+  checks: [...CHECK.checks, INSTALL],
   tests: [
-    ...CHECK.tests,
-    row('guarantees', 1.5, FULL, { tests: '^e2e/(guarantees/|chaos/rot)' }),
-    row('upgrade', 3, `TEST_RELEASE=${LAST_RELEASE} ${SHORT}`, { tests: '^e2e/upgrade/' }),
-    row('kafka', 4, 'npm run e2e:kafka -- differential --short --seed 1'),
-    // Jest also tries a pattern on the absolute path.
-    row('slow', 9, SHORT, { tests: '^(?!/|e2e/(guarantees|upgrade)/).*[.]slow[.]', isShort: true }),
+    row('test', 12, `TEST_RELEASE=${LAST_RELEASE} ${SHORT}`, {
+      tests: '',
+      isShort: true,
+      strictTests: '^e2e/(guarantees|upgrade)/',
+    }),
+    SIMULATION,
+    row('kafka', 3, 'npm run e2e:kafka -- differential --short --seed 1'),
   ],
 };
 
-// Inputs, as Git pathspecs.
-const SETUP = ['package*.json', 'tsconfig*.json', 'jest*', 'scripts', ':!scripts/ci'];
-/** Only unit tests read these, and each release adds some. */
-const NO_GOLDEN_FILES = ':!node/*/testdata/*';
-const NO_TESTS = [':!*.test.ts', NO_GOLDEN_FILES];
-const NODE_FOLDERS = ['base', 'protocol', 'schemas', 'doctor', 'node', 'client', 'mirror'];
-const NODE = [...SETUP, ...NODE_FOLDERS, ...NO_TESTS];
-const CLUSTER = [...NODE, 'cli', 'e2e'];
-/** The upgrade suites are themselves test files, in e2e/. */
-const UPGRADE = [...CLUSTER.filter((each) => each !== ':!*.test.ts'), ':!node/*.test.ts'];
 /** Releases below the floor do not roll, and `killedClusters` opens every release in one run. */
 function upgradeTestsOf(version: string): string {
   if (version === LAST_RELEASE) return '^e2e/upgrade/';
@@ -66,24 +55,6 @@ function upgradeTestsOf(version: string): string {
     ? '^e2e/upgrade/(?!(upgrade|secured|killedClusters)[.])'
     : '^e2e/upgrade/(?!(olderRelease|secured|killedClusters)[.])';
 }
-const PRODUCT = ['.', ...NO_TESTS, ':!tla', ':!bench', ':!.ci', ':!.github', ':!scripts/ci'];
-const MODELS = ['tla', ':!tla/traces', ':!*.test.ts'];
-
-/** The pages of the manual whose examples a suite runs. */
-export const PAGES: Readonly<Record<string, readonly string[]>> = {
-  package: ['client', 'embedded', 'install'],
-  containers: ['hosts'],
-  examples: ['testing-applications'],
-  console: ['http-api'],
-  sso: ['single-sign-on', 'ingress'],
-  'kafka/frameworks/first-programs': ['first-program'],
-  'kafka/frameworks/migration': ['kafka-migration'],
-  'kafka/frameworks/mirror-maker': ['kafka-migration'],
-  'k8s/readme': ['getting-started'],
-  'k8s/quickstart': ['kubernetes-quickstart'],
-  'k8s/monitoring/alerts': ['monitoring'],
-  'k8s/pod/service': ['testing-applications'],
-};
 
 const FRAMEWORK_NEEDS: Partial<Record<Framework, Partial<Suite>>> = {
   'first-programs': { needs: 'go' },
@@ -126,93 +97,68 @@ export const KUBERNETES_MINUTES: Readonly<Record<string, number>> = {
 /** These start a cluster of their own, named `hosts`. */
 const OWN_CLUSTER = /^kubernetes\/(emptyVolumes|events|hosts|nodesPerHost|pool.*|returningHosts)$/;
 
-/** `.ci/verify`. Suites that have never passed run in this order. */
-export const VERIFY: readonly VerifiedSuite[] = [
-  ...withInputs(
-    ['.github', 'scripts/release'],
-    [row('workflows', 1, 'npm run lint:workflows', { needs: 'go' })],
-  ),
-  ...withInputs(CLUSTER, [
-    row('chaos/faults', 3, 'npm run chaos -- --scenario faults --seed 1', { needs: 'namespaces' }),
-    row('chaos/bank', 2, 'npm run chaos -- --scenario bank --seed 1'),
-    row('chaos/failover', 3, 'npm run chaos -- --scenario failover --seed 1'),
-    row('chaos/file', 2, 'npm run chaos -- --scenario file --seed 1'),
-    row('chaos/starved', 4, 'npm run chaos -- --scenario starved --seed 1', {
+/** `.ci/verify`, in the order in which they run. */
+export const VERIFY: readonly Suite[] = [
+  row('workflows', 1, 'npm run lint:workflows', { needs: 'go' }),
+  row('site', 1, 'npm run site'),
+  row('chaos/faults', 3, 'npm run chaos -- --scenario faults --seed 1', { needs: 'namespaces' }),
+  row('chaos/bank', 2, 'npm run chaos -- --scenario bank --seed 1'),
+  row('chaos/failover', 3, 'npm run chaos -- --scenario failover --seed 1'),
+  row('chaos/file', 2, 'npm run chaos -- --scenario file --seed 1'),
+  row('chaos/starved', 4, 'npm run chaos -- --scenario starved --seed 1', {
+    needs: 'namespaces',
+  }),
+  row('chaos/unwell', 10, 'npm run chaos -- --scenario unwell --seed 1', { needs: 'namespaces' }),
+  row('chaos/soak', 16, 'npm run chaos -- --scenario soak --seed 1 --seconds 900'),
+  row('tiering/s3', 2, 'npm run e2e:tiering'),
+  row('tiering/azure', 3, 'npm run e2e:tiering -- azure'),
+  row('kafka/differential', 8, 'npm run e2e:kafka -- differential'),
+  row('kafka/access', 6, 'npm run e2e:kafka -- access'),
+  row('kafka/acceptance', 6, 'npm run e2e:kafka -- acceptance'),
+  row('kafka/tools', 3, 'npm run e2e:kafka -- tools'),
+  row('kafka/failover', 6, 'npm run e2e:kafka -- failover'),
+  row('kafka/closes', 4, 'npm run e2e:kafka -- closes', { needs: 'go' }),
+  row('kafka/queues', 6, 'npm run e2e:kafka -- queues'),
+  row('kafka/scale', 10, 'npm run e2e:kafka -- scale', { needs: 'go' }),
+  row('kafka/versions', 8, 'npm run e2e:kafka -- versions', { needs: 'go' }),
+  row('kafka/shapes', 4, 'npm run e2e:kafka -- shapes', { needs: 'go' }),
+  row('kafka/mirror', 4, 'npm run e2e:kafka -- mirror', { needs: 'go' }),
+  row('kafka/serializers', 4, 'npm run e2e:kafka -- serializers', { needs: 'go' }),
+  row('kafka/descriptors', 12, 'npm run e2e:kafka -- descriptors', { needs: 'go' }),
+  ...Object.entries(UPSTREAM_MINUTES).map(([name, minutes]) =>
+    row(`kafka/upstream/${name}`, minutes, `npm run e2e:upstream -- ${name}`, {
       needs: 'namespaces',
     }),
-    row('chaos/unwell', 10, 'npm run chaos -- --scenario unwell --seed 1', { needs: 'namespaces' }),
-    row('chaos/soak', 16, 'npm run chaos -- --scenario soak --seed 1 --seconds 900'),
-    row('tiering/s3', 2, 'npm run e2e:tiering'),
-    row('tiering/azure', 3, 'npm run e2e:tiering -- azure'),
-    row('kafka/differential', 8, 'npm run e2e:kafka -- differential'),
-    row('kafka/access', 6, 'npm run e2e:kafka -- access'),
-    row('kafka/acceptance', 6, 'npm run e2e:kafka -- acceptance'),
-    row('kafka/tools', 3, 'npm run e2e:kafka -- tools'),
-    row('kafka/failover', 6, 'npm run e2e:kafka -- failover'),
-    row('kafka/closes', 4, 'npm run e2e:kafka -- closes', { needs: 'go' }),
-    row('kafka/queues', 6, 'npm run e2e:kafka -- queues'),
-    row('kafka/scale', 10, 'npm run e2e:kafka -- scale', { needs: 'go' }),
-    row('kafka/versions', 8, 'npm run e2e:kafka -- versions', { needs: 'go' }),
-    row('kafka/shapes', 4, 'npm run e2e:kafka -- shapes', { needs: 'go' }),
-    row('kafka/mirror', 4, 'npm run e2e:kafka -- mirror', { needs: 'go' }),
-    row('kafka/serializers', 4, 'npm run e2e:kafka -- serializers', { needs: 'go' }),
-    row('kafka/descriptors', 12, 'npm run e2e:kafka -- descriptors', { needs: 'go' }),
-    ...Object.entries(UPSTREAM_MINUTES).map(([name, minutes]) =>
-      row(`kafka/upstream/${name}`, minutes, `npm run e2e:upstream -- ${name}`, {
-        needs: 'namespaces',
-      }),
-    ),
-  ]),
-  ...withInputs(
-    UPGRADE,
-    VERSIONS.map((version) =>
-      row(`upgrade/${version}`, 5, `TEST_RELEASE=${version} ${FULL}`, {
-        tests: upgradeTestsOf(version),
-      }),
-    ),
   ),
-  ...withInputs(
-    ['.'],
-    [
-      row('full/node', 15, FULL, { tests: '^node/' }),
-      row('full/operator', 18, FULL, { tests: '^operator/' }),
-      row('full/e2e', 15, FULL, { tests: '^e2e/(?!upgrade/)' }),
-      row('full/other', 5, FULL, { tests: '^(?!/|(node|operator|e2e)/)' }),
-      // In jest's own environment, which shares no modules between files.
-      row('isolated', 12, 'npm test -- --env=node', { tests: '', isShort: true }),
-    ],
+  ...VERSIONS.map((version) =>
+    row(`upgrade/${version}`, 5, `TEST_RELEASE=${version} ${FULL}`, {
+      tests: upgradeTestsOf(version),
+    }),
   ),
-  ...withInputs(
-    [...SETUP, 'base', 'schemas/avro', 'schemas/document', 'e2e/schemas', 'e2e/kafka/install.ts'],
-    [row('schemas/avro', 1, 'npm run e2e:avro')],
-  ),
-  ...withInputs(NODE, [
-    // Most scenarios have an object store only from seed 500 on.
-    row('sim/scenarios', 4, 'npm run sim -- --focus all --seeds 1,501 --jobs 2'),
-    ...inShares(8, row('sim/bugs', 3, 'npm run sim -- --bugs --jobs 2')),
-  ]),
-  ...withInputs(PRODUCT, [
-    row('package', 3, 'npm run e2e:package'),
-    row('containers', 10, 'npm run e2e:containers', { needs: 'namespaces' }),
-    row('release', 3, 'npm run release'),
-    row('examples', 4, 'npm run e2e:examples'),
-    row('console', 4, 'npm run e2e:console --', { tests: '^e2e/console/' }),
-    row('sso', 4, 'npm run e2e:sso --', { tests: '' }),
-    ...FRAMEWORKS.map(frameworkRow),
-    ...sourceFiles('.e2e.ts').map(kubernetesRow),
-  ]),
-  ...withInputs(
-    [...NODE, 'tla'],
-    [
-      row('tla/traces', 2, 'npm run tla -- --traces'),
-      row('tla/trace-bugs', 4, 'npm run tla -- --traces --mutants'),
-    ],
-  ),
-  ...withInputs(MODELS, [
-    row('tla/small', 4, 'npm run tla'),
-    row('tla/mutants', 6, 'npm run tla -- --mutants'),
-    ...inShares(3, row('tla/large', 12, 'npm run tla -- --large')),
-  ]),
+  row('full/node', 15, FULL, { tests: '^node/' }),
+  row('full/operator', 18, FULL, { tests: '^operator/' }),
+  row('full/e2e', 15, FULL, { tests: '^e2e/(?!upgrade/)' }),
+  // Jest also tries a pattern on the absolute path.
+  row('full/other', 5, FULL, { tests: '^(?!/|(node|operator|e2e)/)' }),
+  // In jest's own environment, which shares no modules between files.
+  row('isolated', 12, 'npm test -- --env=node', { tests: '', isShort: true }),
+  row('schemas/avro', 1, 'npm run e2e:avro'),
+  // Most scenarios have an object store only from seed 500 on.
+  row('sim/scenarios', 4, 'npm run sim -- --focus all --seeds 1,501 --jobs 2'),
+  ...inShares(8, row('sim/bugs', 3, 'npm run sim -- --bugs --jobs 2')),
+  row('package', 3, 'npm run e2e:package'),
+  row('containers', 10, 'npm run e2e:containers', { needs: 'namespaces' }),
+  row('release', 3, 'npm run release'),
+  row('examples', 4, 'npm run e2e:examples'),
+  row('console', 4, 'npm run e2e:console --', { tests: '^e2e/console/' }),
+  row('sso', 4, 'npm run e2e:sso --', { tests: '' }),
+  ...FRAMEWORKS.map(frameworkRow),
+  ...sourceFiles('.e2e.ts').map(kubernetesRow),
+  row('tla/traces', 2, 'npm run tla -- --traces'),
+  row('tla/trace-bugs', 4, 'npm run tla -- --traces --mutants'),
+  row('tla/small', 4, 'npm run tla'),
+  row('tla/mutants', 6, 'npm run tla -- --mutants'),
+  ...inShares(3, row('tla/large', 12, 'npm run tla -- --large')),
 ];
 
 /** `.ci/explore`, besides the scenarios and test files that searches.ts finds. */
@@ -233,10 +179,6 @@ function row(name: string, minutes: number, command: string, rest: Partial<Suite
   return { name, minutes, command, ...rest };
 }
 
-function withInputs(inputs: readonly string[], suites: readonly Suite[]): VerifiedSuite[] {
-  return suites.map((suite) => ({ ...suite, inputs, pages: PAGES[suite.name] ?? [] }));
-}
-
 /** Splits a long search, so that a short run can finish a part. The minutes are those of one. */
 function inShares(count: number, { name, minutes, command }: Suite): Suite[] {
   return Array.from({ length: count }, (_, index) =>
@@ -252,13 +194,15 @@ function frameworkRow(name: Framework): Suite {
 function kubernetesRow(file: string): Suite {
   const name = file.slice('e2e/'.length, -'.e2e.ts'.length);
   const hasOwnCluster = OWN_CLUSTER.test(name);
-  const up = hasOwnCluster ? '' : 'npm run e2e:up -- --monitoring && npm run e2e:image && ';
+  // `up` keeps the cluster of the suite before, if that still works.
+  const up = `npm run e2e:up -- --monitoring && ${hasOwnCluster ? '' : 'npm run e2e:image && '}`;
   return {
     name: `k8s/${name.replace('kubernetes/', '')}`,
     minutes: KUBERNETES_MINUTES[name] ?? KUBERNETES_MINUTES_DEFAULT,
     command: `export E2E_CLUSTER=ci; ${up}npm run e2e --`,
     tests: file,
-    cleanup: `${hasOwnCluster ? 'E2E_CLUSTER=hosts npm run e2e:down; ' : ''}E2E_CLUSTER=ci npm run e2e:down`,
+    ...(hasOwnCluster && { cleanup: 'E2E_CLUSTER=hosts npm run e2e:down' }),
+    sharedCleanup: 'E2E_CLUSTER=ci npm run e2e:down',
     needs: 'kubernetes',
   };
 }

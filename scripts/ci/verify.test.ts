@@ -1,11 +1,9 @@
-import fs from 'node:fs';
-import { afterEach, beforeEach, expect, test } from '@jest/globals';
-import { VERSION_COPIES, syncVersion } from '../release/version.ts';
+import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
 import { waitFor } from '../tools/wait.ts';
 import { listOpenFailures } from './explore.ts';
-import type { VerifiedSuite } from './suite.ts';
+import type { Suite } from './suite.ts';
 import { ScratchRun } from './testing/scratchRun.ts';
-import { readStatus, verify } from './verify.ts';
+import { forget, readStatus, summarizeStatus, verify } from './verify.ts';
 
 let run: ScratchRun;
 
@@ -15,123 +13,60 @@ beforeEach(() => {
 
 afterEach(() => run.remove());
 
-const A: VerifiedSuite = { name: 'a', command: 'true', minutes: 1, inputs: ['a', 'shared'] };
-const B: VerifiedSuite = { ...A, name: 'b', inputs: ['b', 'shared'] };
-const C: VerifiedSuite = { ...A, name: 'c', inputs: ['.'] };
+const A: Suite = { name: 'a', command: 'true', minutes: 1 };
+const B: Suite = { ...A, name: 'b' };
+const C: Suite = { ...A, name: 'c' };
 
-async function namesRun(...suites: VerifiedSuite[]): Promise<string[]> {
+async function namesRun(...suites: Suite[]): Promise<string[]> {
   return (await verify(suites, run)).map(({ name }) => name);
 }
 
-test('runs a suite again only after its inputs or its command have changed', async () => {
-  expect(await namesRun(A, B)).toEqual(['a', 'b']);
-  run.write('b/new file', '');
-  expect(await namesRun(A, B)).toEqual(['b']);
-  expect(await namesRun({ ...A, command: 'true --more' }, B)).toEqual(['a']);
-});
-
-test('neither the record nor an empty commit makes a suite due', async () => {
-  await namesRun(C);
-  run.commit();
-  run.commit();
-  expect(await namesRun(C)).toEqual([]);
-});
-
-test('the manual makes a suite due only if an example that it runs has changed', async () => {
-  const reader = { ...C, name: 'reader', pages: ['guide'] };
-  const guide = (prose: string, command: string): void =>
-    run.write('docs/guide.md', `${prose}\n\n1. Run:\n\n   \`\`\`sh\n   ${command}\n   \`\`\`\n`);
-  guide('Before.', 'true');
-  await namesRun(C, reader);
-  guide('After.', 'true');
-  run.write('README.md', '```sh\nfalse\n```');
-  run.write('docs/images/chart.svg', '');
-  expect(await namesRun(C, reader)).toEqual([]);
-  guide('After.', 'false');
-  expect(await namesRun(C, reader)).toEqual(['reader']);
-});
-
-test('a new version makes no suite due, but any other change of its files does', async () => {
-  const files = ['package.json', 'package-lock.json', ...Object.keys(VERSION_COPIES)];
-  const texts = files.map((file) => [file, fs.readFileSync(file, 'utf8')] as const);
-  for (const [file, text] of texts) run.write(file, text);
-  await namesRun(C);
-  for (const [file, text] of texts.filter(([name]) => name.startsWith('package')))
-    run.write(file, text.replace(/(?<="walrus",\s+"version": ")[^"]+/g, '77.0.0'));
-  expect(syncVersion(run.root)).toEqual(Object.keys(VERSION_COPIES));
-  expect(await namesRun(C)).toEqual([]);
-
-  for (const [file, text] of texts) {
-    const isLock = file === 'package-lock.json';
-    run.write(
-      file,
-      isLock ? text.replace(/(?<="node_modules\/.*\s+"version": ")/, '1') : `${text} `,
-    );
-    expect([file, await namesRun(C)]).toEqual([file, ['c']]);
-  }
-});
-
-test('starts with the longest overdue, and leaves out what does not fit', async () => {
-  await namesRun(B, A);
-  run.write('shared', '');
-  run.minutes = 2;
-  expect(await namesRun({ ...A, name: 'long', minutes: 3 }, A, B, C)).toEqual(['c', 'b']);
-});
-
-test('an interrupted run continues in another clone', async () => {
-  const slow = {
-    ...B,
-    command: 'test -e .cache/fast || { touch .cache/started; exec sleep 600; }',
-  };
-  const running = namesRun(A, slow, C);
-  await waitFor('the second suite runs', 60_000, () => run.has('.cache/started'));
+async function interruptIn(suites: Suite[]): Promise<string[]> {
+  const running = namesRun(...suites);
+  await waitFor('the slow suite runs', 60_000, () => run.has('started'));
   run.interrupt();
-  await running;
-  run.commit();
+  return await running;
+}
 
-  const first = run;
-  run = new ScratchRun();
-  run.git('fetch', first.root);
-  run.git('reset', '--hard', 'FETCH_HEAD');
-  first.remove();
-  run.write('.cache/fast', '');
-  expect(await namesRun(A, slow, C)).toEqual(['b', 'c']);
+test('continues with the suites that did not fit, and says which are left', async () => {
+  const suites = [{ ...A, minutes: 3 }, B, C];
+  run.minutes = 1;
+  expect(await namesRun(...suites)).toEqual(['b']);
+  expect(summarizeStatus(readStatus(run.root, suites))).toEqual([
+    '2 of 3 suites are left, about 4 minutes: a c',
+  ]);
+  run.minutes = 10;
+  expect(await namesRun(...suites)).toEqual(['a', 'c']);
+  expect(await namesRun(...suites)).toEqual([]);
 });
 
-test('the records of two machines merge, and the later result counts', async () => {
-  const flaky = { ...B, command: 'mkdir .cache/once' };
-  run.git('branch', 'other');
-  await namesRun(A, flaky);
-  run.commit();
-  run.git('checkout', 'other');
-  await namesRun(flaky, C);
-  run.commit();
-  run.git('merge', '--no-edit', '-');
-  expect(readStatus(run.root, [A, flaky, C])).toMatchObject([
-    { suite: flaky, hasFailed: true },
-    { suite: A, isDue: false },
-    { suite: C, isDue: false },
+test('an interrupted suite is left, and so are those after it', async () => {
+  const suites = [A, { ...B, command: 'touch started; exec sleep 600' }, C];
+  await interruptIn(suites);
+  expect(readStatus(run.root, suites).map(({ outcome }) => outcome?.verdict)).toEqual([
+    'ok',
+    undefined,
+    undefined,
   ]);
 });
 
-test.each<[string, () => Partial<VerifiedSuite>]>([
-  ['cannot run here', () => ({ needs: 'kubernetes' })],
+test.each<[string, () => Partial<Suite>]>([
+  ['cannot run here', () => ({ needs: 'kubernetes', sharedCleanup: 'false' })],
   ['skips a test', () => ({ command: run.fakeJest(['passed', 'pending']), tests: '' })],
-  ['sees its inputs change', () => ({ command: 'touch a' })],
-])('records no pass of a suite that %s', async (_, fields) => {
+])('a suite that %s is left', async (_, fields) => {
   expect(await namesRun({ ...A, ...fields() })).toEqual(['a']);
-  expect(run.has('.ci/verified.jsonl')).toBe(false);
+  expect(await namesRun(A)).toEqual(['a']);
 });
 
-test('a failure outranks an earlier pass, and is not retried on the same inputs', async () => {
-  const flaky = { ...A, command: 'mkdir .cache/once' };
-  await namesRun(flaky);
-  await verify([flaky], run, true);
-  expect(await namesRun(flaky)).toEqual([]);
-  run.write('a', '');
-  expect(readStatus(run.root, [flaky])).toMatchObject([
-    { isDue: true, hasFailed: true, lastPass: { name: 'a' } },
+test('a failed suite is listed, and repeated only once it is forgotten', async () => {
+  await namesRun({ ...A, command: 'false' }, B);
+  expect(await namesRun(A, B)).toEqual([]);
+  expect(summarizeStatus(readStatus(run.root, [A, B]))).toEqual([
+    '0 of 2 suites are left.',
+    'a failed: .ci/verify --restart --only a',
   ]);
+  forget(run.root, [A]);
+  expect(await namesRun(A, B)).toEqual(['a']);
 });
 
 test("a seed that fails in a hunt's clean run becomes an open failure", async () => {
@@ -140,7 +75,20 @@ test("a seed that fails in a hunt's clean run becomes an open failure", async ()
   expect(listOpenFailures(run.root)).toEqual([expect.stringContaining(replay)]);
 });
 
-test('names the line of a damaged record', () => {
-  run.write('.ci/verified.jsonl', '\uFEFF{"name":"a","at":""}\r\n<<<<<<< HEAD\r\n');
-  expect(() => readStatus(run.root, [A])).toThrow(/Line 2 of .*verified.jsonl is damaged/);
+describe('what suites share', () => {
+  function sharing(name: string, command = 'true'): Suite {
+    return { ...A, name, command: `touch cluster; ${command}`, sharedCleanup: 'rm cluster' };
+  }
+
+  test('is removed after the last of them, and after one that fails', async () => {
+    const suites = [sharing('a'), sharing('b', 'false'), sharing('c'), sharing('d')];
+    const names = await namesRun(...suites, { ...A, name: 'e' }, sharing('f'));
+    expect(names.join(' ')).toBe('a b cleanup c d cleanup e f cleanup');
+    expect(run.has('cluster')).toBe(false);
+  });
+
+  test('is removed after an interruption', async () => {
+    await interruptIn([sharing('a', 'touch started; exec sleep 600'), sharing('b')]);
+    expect(run.has('cluster')).toBe(false);
+  });
 });

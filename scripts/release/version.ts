@@ -15,14 +15,6 @@ export const VERSION_COPIES: Readonly<Record<string, RegExp>> = {
   'helm/golden/one-namespace.yaml': RENDERED,
 };
 
-/** `npm version` itself writes these. */
-const NPM_VERSION = /(?<="name": "walrus",\s+"version": ")[^"]+/g;
-const VERSION_PLACES = new Map([
-  ...Object.entries(VERSION_COPIES),
-  ['package.json', NPM_VERSION],
-  ['package-lock.json', NPM_VERSION],
-]);
-
 /** The chart's label, `walrus-VERSION`, has at most 63 characters. */
 const VERSION_LENGTH_MAX = 56;
 const VERSION = /^\d+\.\d+\.\d+(?:-[0-9A-Za-z]+(?:[.-][0-9A-Za-z]+)*)?$/;
@@ -35,17 +27,6 @@ export function readVersion(root: string): string {
   throw new Error(
     `Version ${version} must be X.Y.Z or X.Y.Z-SUFFIX, at most ${VERSION_LENGTH_MAX} characters`,
   );
-}
-
-/** Tells whether `npm version` changes a file. */
-export function hasVersion(file: string): boolean {
-  return VERSION_PLACES.has(file);
-}
-
-/** Returns the text of a file without its copies of the version. */
-export function eraseVersion(file: string, text: string): string {
-  const pattern = VERSION_PLACES.get(file);
-  return pattern === undefined ? text : text.replace(pattern, '');
 }
 
 /** Returns the corrected text of each file whose version differs from package.json. */

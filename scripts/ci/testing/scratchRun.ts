@@ -12,20 +12,14 @@ export class ScratchRun implements Run {
   printed = '';
   /** Each suite that starts takes one. */
   minutes = 100;
-  /** Later than any commit. */
-  #nowMs = Date.now() + 3_600_000;
 
   constructor() {
-    this.git('init', '--quiet');
-    this.write('.gitignore', '.cache/');
-    this.write('.gitattributes', fs.readFileSync('.gitattributes', 'utf8'));
-    this.write('.ci/run', '');
-    this.commit();
+    this.#git('init', '--quiet');
+    this.#git('commit', '--allow-empty', '--message', 'start');
   }
 
   readonly lacking = (): string => 'root';
   readonly minutesLeft = (): number => this.minutes;
-  readonly now = (): Date => new Date((this.#nowMs += 1000));
   readonly print = (line: string): void => {
     this.printed += `${line}\n`;
     if (line.startsWith('start ')) this.minutes -= 1;
@@ -38,22 +32,16 @@ export class ScratchRun implements Run {
   write(file: string, text: string): void {
     fs.mkdirSync(path.dirname(path.join(this.root, file)), { recursive: true });
     fs.writeFileSync(path.join(this.root, file), text);
-    fs.utimesSync(path.join(this.root, file), this.now(), this.now());
   }
 
   has(file: string): boolean {
     return fs.existsSync(path.join(this.root, file));
   }
 
-  git(...args: string[]): void {
+  #git(...args: string[]): void {
     const identity = ['-c', 'user.name=test', '-c', 'user.email=test@example.com'];
     const env = { PATH: process.env['PATH'] }; // without the user's configuration
     execFileSync('git', [...identity, ...args], { cwd: this.root, env, stdio: 'pipe' });
-  }
-
-  commit(): void {
-    this.git('add', '--all');
-    this.git('commit', '--allow-empty', '--message', 'change');
   }
 
   remove(): void {

@@ -2,18 +2,17 @@
  * Bits rot on the disk of a real node while it is down: found, served by the others, repaired, the
  * same bytes after.
  */
-import { afterEach, expect } from '@jest/globals';
+import { afterEach, expect, test } from '@jest/globals';
 import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { SeededRandom } from '../../base/system/random.ts';
-import { testInFull } from '../../base/testing/testInFull.ts';
 import { connect } from '../../client/index.ts';
 import { Cluster } from '../launcher/cluster.ts';
 import { logWith } from '../launcher/logs.ts';
 import type { NodeProcess } from '../launcher/nodeProcess.ts';
 import { readBack } from '../load/readBack.ts';
-import { rotArenas } from './rot.ts';
+import { rotArenas } from '../chaos/rot.ts';
 import { waitFor } from '../../scripts/tools/wait.ts';
 
 const LIMIT_MS = 120_000;
@@ -67,7 +66,7 @@ async function metric(node: NodeProcess, line: string): Promise<number> {
   return Number(found?.slice(line.length) ?? 0);
 }
 
-testInFull(
+test(
   'a node with a corrupt disk serves correct records, and repairs its replicas',
   async () => {
     const cluster = await startCluster();
