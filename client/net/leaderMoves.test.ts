@@ -7,7 +7,7 @@ import { SmallCluster } from '../testing/smallCluster.ts';
 /** The nodes whose service a spy has seen. */
 function listNodes({ mock }: { mock: { contexts: unknown[] } }): Set<number> {
   return new Set(
-    (mock.contexts as FetchService[]).map((each) => each['backend'].context.parts.self.nodeId),
+    (mock.contexts as FetchService[]).map((each) => each['backend'].context.self.nodeId),
   );
 }
 

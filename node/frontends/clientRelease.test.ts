@@ -1,5 +1,6 @@
 import { expect, test } from '@jest/globals';
 import type { ServerContext } from '../server/serverContext.ts';
+import type { NodeParts } from '../start/nodeParts.ts';
 import { ClientRelease } from './clientRelease.ts';
 
 test.each([
@@ -11,10 +12,11 @@ test.each([
   const context = {
     clock: { monotonicMs: () => nowMs },
     logger: { log: () => undefined },
-    parts: { health, self: { nodeId: 1 } },
+    health,
+    self: { nodeId: 1 },
   };
   const calls: string[] = [];
-  const release = new ClientRelease(context as unknown as ServerContext, {
+  const release = new ClientRelease(context as unknown as ServerContext<keyof NodeParts>, {
     finish: () => void calls.push(`finish at ${nowMs}`),
     abort: () => void calls.push(`abort at ${nowMs}`),
   });

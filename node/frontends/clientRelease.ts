@@ -5,6 +5,8 @@
  */
 import type { ServerContext } from '../server/serverContext.ts';
 
+type Context = ServerContext<'health' | 'self' | 'session'>;
+
 type Stage = 'Serving' | 'Noticed' | 'Finishing' | 'Released';
 
 /** `Noticed` and `Finishing` end within HANDOVER_MS_MAX of health.ts. */
@@ -26,13 +28,13 @@ export interface KafkaClients {
 }
 
 export class ClientRelease {
-  readonly #context: ServerContext;
+  readonly #context: Context;
   readonly #clients: KafkaClients;
   #stage: Stage = 'Serving';
   #sinceMs = 0;
   #checkedMs = Infinity;
 
-  constructor(context: ServerContext, clients: KafkaClients) {
+  constructor(context: Context, clients: KafkaClients) {
     this.#context = context;
     this.#clients = clients;
   }
@@ -67,7 +69,7 @@ export class ClientRelease {
   }
 
   #whyLeave(): string | null {
-    const { health, self, session } = this.#context.parts;
+    const { health, self, session } = this.#context;
     if (health.isCutOff) return 'this node is cut off from the metadata leader';
     if (!health.isDegraded(self.nodeId)) return null;
     const hasOther = [...session.stayingNodeIds].some((id) => id !== self.nodeId);

@@ -33,6 +33,8 @@ import { NodeMemory } from './load/nodeMemory.ts';
 import { HttpApi } from './http/httpApi.ts';
 import { RegistryPort } from './registry/registryPort.ts';
 
+type Context = ServerContext<keyof NodeParts>;
+
 /** How often a drain checks whether everything is answered. */
 const DRAIN_CHECK_MS = 10;
 
@@ -43,7 +45,7 @@ export interface ClientServerOptions extends ServerOptions {
 }
 
 export class ClientServer {
-  readonly #context: ServerContext;
+  readonly #context: Context;
   readonly #backend: Backend;
   /** What a front end works with. */
   readonly shared: SharedByConnections;
@@ -173,7 +175,7 @@ export class ClientServer {
 
   /** Only a real process adds samples. */
   get load(): EventLoopLoad {
-    return this.#context.parts.load.eventLoop;
+    return this.#context.load.eventLoop;
   }
 
   get eventLoop(): EventLoopLoad['status'] {
@@ -183,12 +185,11 @@ export class ClientServer {
   }
 
   get topicMetrics(): TopicMetricsSource {
-    const { parts, traffic } = this.#context;
+    const { metadata, raft, traffic } = this.#context;
     return {
-      names: () => parts.metadata.state.topics.keys(),
+      names: () => metadata.state.topics.keys(),
       traffic: () => traffic.report(),
-      sizes: async () =>
-        parts.raft.status().role === 'Leader' ? await this.#backend.sizes.all() : [],
+      sizes: async () => (raft.status().role === 'Leader' ? await this.#backend.sizes.all() : []),
     };
   }
 
@@ -206,13 +207,13 @@ export class ClientServer {
    * pending.
    */
   async drain(withinMs: number): Promise<void> {
-    const { clock, parts } = this.#context;
+    const { clock } = this.#context;
     for (const connection of this.#connections) connection.finish();
     this.http?.finish();
     this.registry?.finish();
     this.coordinator.stop();
     const deadlineMs = clock.monotonicMs() + withinMs;
-    const mayBeConfirmed = (): boolean => !parts.drain.isLeaderless;
+    const mayBeConfirmed = (): boolean => !this.#context.drain.isLeaderless;
     while (!this.#isIdle() && clock.monotonicMs() < deadlineMs && mayBeConfirmed()) {
       await new Promise<void>((resolve) => clock.setTimer(DRAIN_CHECK_MS, resolve));
     }
@@ -238,10 +239,10 @@ function contextOf(
   parts: NodeParts,
   options: ServerOptions,
   quotas: ServerContext['quotas'],
-): ServerContext {
+): Context {
   return {
     ...options,
-    parts,
+    ...parts,
     quotas,
     traffic: new TrafficMeter(options.clock, () => parts.metadata.state.topics, {
       load: parts.load,
@@ -261,7 +262,7 @@ function contextOf(
 }
 
 function completePuts(
-  { clock, metrics }: ServerContext,
+  { clock, metrics }: Context,
   { owners, slots, startMs }: PutGroup,
   error: WalrusError | null,
 ): void {

@@ -11,7 +11,7 @@ import type { Logger } from '../../base/system/log.ts';
 import { KIB } from '../../base/units.ts';
 import { type ProcessMemory, memoryPressure } from '../config/memoryLimit.ts';
 import type { Metrics } from '../metrics/metrics.ts';
-import type { ServerContext } from '../server/serverContext.ts';
+import type { FrontendContext } from '../server/serverContext.ts';
 
 /**
  * How many connections over the limit may be open at once while they get their error. More are
@@ -27,7 +27,7 @@ const HARMLESS_SHARE = 1 / 8;
 /** The shortest pause between two log lines about rejected connections. */
 const LOG_EVERY_MS = 10_000;
 
-export interface ConnectionLimitOptions extends Pick<ServerContext, 'noteBound'> {
+export interface ConnectionLimitOptions extends Pick<FrontendContext, 'noteBound'> {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly metrics: Metrics;

@@ -7,6 +7,8 @@ import { DISAGREEMENT_MS_MAX } from './append/leaderHistory.ts';
 import type { LeaderHistory, Tenure } from './append/leaderHistory.ts';
 import type { PartitionName } from './router.ts';
 
+type Context = ServerContext<'metadata' | 'self' | 'session'>;
+
 /** Where a partition's clients should go. */
 export interface Move {
   /** The same object until the advertised leader changes again. */
@@ -15,10 +17,10 @@ export interface Move {
 }
 
 export class LeaderMoves {
-  readonly #context: ServerContext;
+  readonly #context: Context;
   readonly #history: LeaderHistory;
 
-  constructor(context: ServerContext, history: LeaderHistory) {
+  constructor(context: Context, history: LeaderHistory) {
     this.#context = context;
     this.#history = history;
   }
@@ -42,7 +44,7 @@ export class LeaderMoves {
    * One that reads history from this disk stays too: the leader might have to fetch it from here.
    */
   findForReader(name: PartitionName, offset: Offset, isInZone: boolean): Move | null {
-    const { metadata, self, session } = this.#context.parts;
+    const { metadata, self, session } = this.#context;
     const open = unsealedSegment(metadata.state, name.topic, name.partition);
     const isStaying = session.statusOf(self.nodeId) === 'Staying';
     if (open === undefined || (isInZone && isStaying && isMember(open, self.diskId))) return null;
@@ -54,9 +56,8 @@ export class LeaderMoves {
 
   /** Returns the advertised leader if it is another node, is healthy, and is known to all. */
   #findOtherLeader(name: PartitionName): Move | null {
-    const { clock, parts, limits } = this.#context;
+    const { clock, self, session, metadata, limits } = this.#context;
     if (limits.redirectKafkaClients === false) return null;
-    const { self, session, metadata } = parts;
     const tenure = this.#history.tenureOf(name);
     const leaderId = tenure?.leader ?? self.nodeId;
     if (tenure === undefined || leaderId === self.nodeId) return null;

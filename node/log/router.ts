@@ -13,6 +13,8 @@ import type { IndexedMetadata } from '../state/mutableMetadata.ts';
 import type { PartitionRecord, SegmentRecord, TopicRecord } from '../state/types.ts';
 import type { NodeParts } from '../start/nodeParts.ts';
 
+type Parts = Pick<NodeParts, 'identity' | 'self' | 'storage' | 'metadata' | 'session' | 'health'>;
+
 /** A partition of a topic. */
 export interface PartitionName {
   readonly topic: string;
@@ -38,13 +40,13 @@ export function topicNotFound(topic: string): WalrusError {
 }
 
 export class Router {
-  readonly #parts: NodeParts;
+  readonly #parts: Parts;
   readonly #clock: Clock;
   /** The barrier in flight, and the next one, shared by all requests that arrive meanwhile. */
   #running: Promise<void> | null = null;
   #next: Promise<void> | null = null;
 
-  constructor(parts: NodeParts, clock: Clock) {
+  constructor(parts: Parts, clock: Clock) {
     this.#clock = clock;
     this.#parts = parts;
   }

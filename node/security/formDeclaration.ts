@@ -5,15 +5,15 @@ import { NAME_FORMS, bitsOfForms, declaredForms } from '../state/nameForms.ts';
 import type { NameForm } from '../state/nameForms.ts';
 
 export function keepFormsDeclared(
-  { parts, clock }: ServerContext,
+  { self, metadata, clock }: ServerContext<'metadata' | 'self'>,
   forms: readonly NameForm[],
 ): void {
-  const { nodeId } = parts.self;
+  const { nodeId } = self;
   const value = bitsOfForms(forms);
-  keepDeclared(parts.metadata, clock, {
+  keepDeclared(metadata, clock, {
     nodeId,
     name: NAME_FORMS,
     value,
-    isDue: (metadata) => declaredForms(metadata, nodeId) !== value,
+    isDue: (state) => declaredForms(state, nodeId) !== value,
   });
 }

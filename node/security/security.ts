@@ -49,11 +49,10 @@ export interface Security {
 
 /** Creates what all principals of a node share. */
 export function securityOf(
-  parts: NodeParts,
+  { metadata, identity }: Pick<NodeParts, 'metadata' | 'identity'>,
   { clock, metrics }: Pick<ServerOptions, 'clock' | 'metrics'>,
   options?: SecurityOptions,
 ): Security {
-  const { metadata, identity } = parts;
   const audit = options?.audit ?? new AuditLog(SILENT, clock);
   const access = options ?? { mode: 'off', superUsers: [] };
   const ownAccess = options?.ownAccess;

@@ -27,7 +27,7 @@ async function withFullDisk(batchCount: number, freeBytes: number) {
   await world.run(3000);
   for (let count = 0; count < 40 && (await isWritable()); count += 1) await world.run(500);
   await world.run(3000);
-  const { facts } = await world.wait(healthOf({ clock: clock!, parts: parts! }));
+  const { facts } = await world.wait(healthOf({ clock: clock!, ...parts! }));
   const findings = diagnose(facts).filter(({ what }) => what.includes('full'));
   return { world, disk, isWritable, findings };
 }

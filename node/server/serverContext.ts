@@ -95,12 +95,15 @@ export interface FrontendContext extends ServerOptions {
   readonly turns: WorkTurns;
 }
 
-export interface ServerContext extends FrontendContext {
-  readonly parts: NodeParts;
+interface SharedContext extends FrontendContext {
   readonly traffic: TrafficMeter;
   /** Tells whether a quota or the node's load may be why a client (`host:port`) is silent. */
   readonly quotas: { isThrottled(address: string): boolean };
 }
+
+/** What a service gets: of the node's parts, only those that it names. */
+export type ServerContext<Part extends keyof NodeParts = never> = SharedContext &
+  Pick<NodeParts, Part>;
 
 /** The message for clients while the node has too many requests pending. */
 export const OVERLOADED_MESSAGE =

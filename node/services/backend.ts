@@ -32,6 +32,7 @@ import { LogProgress } from '../log/read/progress.ts';
 import { Router } from '../log/router.ts';
 import type { Authorizer } from '../security/authorizer.ts';
 import type { ServerContext } from '../server/serverContext.ts';
+import type { NodeParts } from '../start/nodeParts.ts';
 import { Stops } from '../start/stops.ts';
 import { AccessAdmin } from './admin/accessAdmin.ts';
 import { ClusterAdmin } from './admin/clusterAdmin.ts';
@@ -50,8 +51,10 @@ import { TopicSizes } from './admin/topicSizes.ts';
 import { TopicWatch } from './admin/topicWatch.ts';
 import { RegistryBackend } from './schemas/registryBackend.ts';
 
+type Context = ServerContext<keyof NodeParts>;
+
 export class Backend {
-  readonly context: ServerContext;
+  readonly context: Context;
   readonly router: Router;
   readonly appender: Appender;
   readonly merger: PutMerger;
@@ -91,20 +94,20 @@ export class Backend {
   readonly #stops = new Stops();
 
   /** @param answer - Reports the outcome of a batch of merged values to their writers. */
-  constructor(context: ServerContext, authorizer: Authorizer, answer: PutServices['answer']) {
-    const { parts, clock } = context;
+  constructor(context: Context, authorizer: Authorizer, answer: PutServices['answer']) {
+    const { metadata, rpc, clock } = context;
     const stops = this.#stops;
-    const router = new Router(parts, context.clock);
+    const router = new Router(context, context.clock);
     const reading = {
       context,
       router,
       reader: new LogReader(context, router),
-      progress: new LogProgress(parts),
+      progress: new LogProgress(context),
     };
     this.context = context;
     this.router = router;
     const expiry = stops.add(new GroupExpiry(context));
-    const committer = new OffsetCommitter(parts.metadata, expiry, (commits) => ({
+    const committer = new OffsetCommitter(metadata, expiry, (commits) => ({
       type: 'CommitPositions',
       commits,
     }));
@@ -112,7 +115,7 @@ export class Backend {
     this.coordinator = stops.add(new GroupCoordinator(context, expiry));
     const { coordinator } = this;
     this.transactions = new Transactions({ context, router, coordinator, expiry });
-    this.producerIds = new ProducerIds(parts.metadata, clock);
+    this.producerIds = new ProducerIds(metadata, clock);
     serveLeaderProducers(context);
     this.#queues = stops.add(new AppendQueues(context, router));
     this.appender = new Appender(context, router, this.#queues);
@@ -124,7 +127,7 @@ export class Backend {
     this.fetcher = new Fetcher(reading);
     this.deletion = new RecordDeletion(reading, this.offsets);
     this.mirrors = new MirrorAdmin(reading);
-    this.access = new AccessAdmin(parts.metadata);
+    this.access = new AccessAdmin(metadata);
     this.storageQuotas = new StorageQuotaAdmin(context);
     this.registry = new RegistryBackend(context);
     this.cluster = new ClusterAdmin(context);
@@ -150,10 +153,10 @@ export class Backend {
     this.sizes = new TopicSizes(context);
     this.handovers = new Handovers(context, this.#queues);
     this.producerActivity = new ProducerActivity(clock);
-    parts.rpc.handle(COUNT_CLIENT_USES, () => ({
+    rpc.handle(COUNT_CLIENT_USES, () => ({
       count: Number(this.producerActivity.isRecent) + Number(coordinator.isExpectedByMembers),
     }));
-    parts.rpc.handle(COUNT_COORDINATOR_SEEKERS, () => ({ count: 0 }));
+    rpc.handle(COUNT_COORDINATOR_SEEKERS, () => ({ count: 0 }));
     const deadLetters = new DeadLetters(context, this.appender, authorizer);
     this.shares = stops.add(new LocalShares(reading, this.fetcher, this.offsets, deadLetters));
     this.shareSessions = new ShareSessions(this.shares);

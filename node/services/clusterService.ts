@@ -79,7 +79,7 @@ export class ClusterService extends Service {
     const { context, describe, nodes } = this.backend;
     return {
       raft() {
-        const { raft, leaderId, metadata } = clusterView(context.parts, 'Memory');
+        const { raft, leaderId, metadata } = clusterView(context, 'Memory');
         return { raft, leaderId, nodes: metadata.nodes };
       },
       placements: (topics) => placements(this.backend, topics),
@@ -170,7 +170,7 @@ export class ClusterService extends Service {
       onTopic('Describe', request.topic),
     ]);
     await this.backend.router.findPartition(request);
-    return await verifyRemote(this.backend.context.parts.remote, request, request.from);
+    return await verifyRemote(this.backend.context.remote, request, request.from);
   }
 
   async verifySegment(

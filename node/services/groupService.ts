@@ -96,7 +96,7 @@ export class GroupService extends Service {
       const nodeOf = coordinator.placement();
       const own = names
         .slice(at, at + SLICE_COUNT)
-        .filter((name) => name !== SHARED_GROUP && nodeOf(name) === context.parts.self.nodeId);
+        .filter((name) => name !== SHARED_GROUP && nodeOf(name) === context.self.nodeId);
       for (const name of this.#visible(principal, own)) {
         const { state, protocolType, assigned } = this.#describe(name);
         listed.push({ name, state, protocolType, type: assigned?.type ?? 'classic' });

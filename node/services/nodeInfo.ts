@@ -26,13 +26,13 @@ export class NodeInfo {
 
   constructor(backend: Backend, scram: ScramMath | null) {
     this.#backend = backend;
-    this.nodeId = backend.context.parts.self.nodeId;
+    this.nodeId = backend.context.self.nodeId;
     this.topicIds = new TopicIds(backend.router);
     this.scram = scram;
   }
 
   get clusterId(): string {
-    return this.#backend.context.parts.identity.clusterId;
+    return this.#backend.context.identity.clusterId;
   }
 
   get metadata(): PublicMetadata {
@@ -64,32 +64,32 @@ export class NodeInfo {
 
   /** For the log and `walrus doctor`. */
   noteMissingTopic(missing: MissingTopic): void {
-    this.#backend.context.parts.missingTopics.note(missing);
+    this.#backend.context.missingTopics.note(missing);
   }
 
   /** For the metrics, the log and `walrus doctor`. */
   noteDroppedBatch(drop: BatchDrop): void {
-    this.#backend.context.parts.droppedBatches.note(drop);
+    this.#backend.context.droppedBatches.note(drop);
   }
 
   /** Whether clients should avoid a node. */
   isDegraded(nodeId: number): boolean {
-    return this.#backend.context.parts.health.isDegraded(nodeId);
+    return this.#backend.context.health.isDegraded(nodeId);
   }
 
   /** Whether a node is dead, by the same account from which advertised leaders follow. */
   isDown(nodeId: number): boolean {
-    return this.#backend.context.parts.session.statusOf(nodeId as NodeId) === 'Down';
+    return this.#backend.context.session.statusOf(nodeId as NodeId) === 'Down';
   }
 
   /** Whether a node that still counts as alive has just stopped cleanly. */
   hasStopped(nodeId: number): boolean {
-    return hasStopped(this.#backend.context.parts, nodeId as NodeId);
+    return hasStopped(this.#backend.context, nodeId as NodeId);
   }
 
   /** Whether the connections to a node have failed. After a crash, that shows at once. */
   isUnreachable(nodeId: number): boolean {
-    const { transport } = this.#backend.context.parts;
+    const { transport } = this.#backend.context;
     const address = this.metadata.nodes.get(nodeId as NodeId)?.peerAddress;
     if (address === undefined) return false;
     return transport.isRefusing?.(address) === true || Boolean(transport.problemOf?.(address));
@@ -97,7 +97,7 @@ export class NodeInfo {
 
   /** Whether this node's clients are better served by one that is well. */
   get isUnwell(): boolean {
-    return this.#backend.context.parts.health.isCutOff || this.isDegraded(this.nodeId);
+    return this.#backend.context.health.isCutOff || this.isDegraded(this.nodeId);
   }
 
   /** Whether requests for a partition start without waiting for metadata. Not for responses. */

@@ -12,6 +12,8 @@ import { registeredAddress } from '../state/queries.ts';
 import { factorOf } from '../state/replicationFactor.ts';
 import type { PartitionRecord, ReplicaPlace, SegmentRecord, TopicRecord } from '../state/types.ts';
 
+type Context = ServerContext<'metadata' | 'self' | 'session' | 'transport'>;
+
 /** How long a search of a partition's segments stands: clients ask often during an outage. */
 const SEARCH_AGE_MS_MAX = 2000;
 
@@ -29,23 +31,18 @@ export interface ReplicaSetSources {
 }
 
 /** Whether a node has drained and closed its port. It counts as alive until its session ends. */
-export function hasStopped(
-  { session, metadata, transport }: ServerContext['parts'],
-  id: NodeId,
-): boolean {
+export function hasStopped({ session, metadata, transport }: Context, id: NodeId): boolean {
   if (!session.aliveNodeIds.has(id) || session.stayingNodeIds.has(id)) return false;
   const address = metadata.state.nodes.get(id)?.peerAddress;
   return address !== undefined && transport.isRefusing?.(address) === true;
 }
 
 /** What this node knows now. */
-export function replicaSetSources({
-  clock,
-  parts,
-}: Pick<ServerContext, 'clock' | 'parts'>): ReplicaSetSources {
+export function replicaSetSources(context: Context): ReplicaSetSources {
+  const { clock, self, metadata, session } = context;
   const isUp = (id: NodeId): boolean =>
-    (parts.session.statusOf(id) !== 'Down' && !hasStopped(parts, id)) || id === parts.self.nodeId;
-  return { clock, metadata: parts.metadata.state, isUp, damage: parts.session };
+    (session.statusOf(id) !== 'Down' && !hasStopped(context, id)) || id === self.nodeId;
+  return { clock, metadata: metadata.state, isUp, damage: session };
 }
 
 /** Whether a segment lacks a replica now. Its record only says whether it was given too few. */

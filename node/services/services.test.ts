@@ -78,7 +78,7 @@ function servicesWithoutBackend() {
     slowed: jest.fn(),
   });
   // Any use of this backend, except to count a denial, is a TypeError.
-  const context = { parts, traffic: { failed: jest.fn() } };
+  const context = { ...parts, traffic: { failed: jest.fn() } };
   const services = servicesOf({ context } as unknown as Backend, security);
   return { services, principal };
 }

@@ -52,8 +52,8 @@ export function viewOf({ router, describe, context }: Backend, name: string): To
       const sets = new ReplicaSets(replicaSetSources(context), topic);
       const partitions = info.partitions.map((each) => {
         const segment = router.metadata.segments.get(each.segmentId);
-        const isLed = segment !== undefined && whyOffline(segment, context.parts) === null;
-        const advertisedLeader = isLed ? advertisedLeaderOf(segment, context.parts) : null;
+        const isLed = segment !== undefined && whyOffline(segment, context) === null;
+        const advertisedLeader = isLed ? advertisedLeaderOf(segment, context) : null;
         const replicas = segment === undefined ? NO_REPLICAS : sets.of(segment, advertisedLeader);
         // Spreads are slow, and a Metadata request can list thousands of partitions.
         return {
@@ -76,7 +76,7 @@ export function viewOf({ router, describe, context }: Backend, name: string): To
         .map((each) => ({
           ...each,
           isUnderReplicated: lacksReplica(replicaSetSources(context), each),
-          damagedNodes: context.parts.session.damagedNodes(each.segmentId),
+          damagedNodes: context.session.damagedNodes(each.segmentId),
         })),
   };
 }

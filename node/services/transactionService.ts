@@ -52,7 +52,7 @@ export class TransactionService extends Service {
       onTransactionalId('Describe', transactionalId),
     ]);
     const { context, describe, router } = this.backend;
-    const { leaderAddress } = context.parts.metadata;
+    const { leaderAddress } = context.metadata;
     const node = [...router.metadata.nodes.values()].find(
       ({ peerAddress }) => peerAddress === leaderAddress,
     );
@@ -273,7 +273,7 @@ export class TransactionService extends Service {
     this.guard.authorize(principal, 'ListTransactions', []);
     const { context, router } = this.backend;
     await router.barrier();
-    if (scope === 'coordinated' && !context.parts.metadata.isLeader) return [];
+    if (scope === 'coordinated' && !context.metadata.isLeader) return [];
     const listed: TransactionDescription[] = [];
     let sliceStartMs = context.clock.monotonicMs();
     for (const record of [...router.metadata.transactions.byId.values()]) {

@@ -59,7 +59,7 @@ function setUtilization(id: number, utilization: number): void {
 
 async function runDoctor(): Promise<string> {
   const { clock, parts } = cluster.machines[1]!;
-  const { facts } = await cluster.settled(healthOf({ clock: clock!, parts: parts! }));
+  const { facts } = await cluster.settled(healthOf({ clock: clock!, ...parts! }));
   // Simulated nodes have no admin API, which would report these.
   const nodes = facts.nodes.map((node) => ({
     ...node,

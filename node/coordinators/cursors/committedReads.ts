@@ -15,16 +15,22 @@ import type { PartitionCursorOptions } from './partitionCursor.ts';
 
 /** What takes time counts as being elsewhere: a cold disk, and the outcomes of transactions. */
 export function committedReads(
-  { context: { parts }, reader }: { readonly context: ServerContext; readonly reader: LogReader },
+  {
+    context: { metadata, host, outcomes },
+    reader,
+  }: {
+    readonly context: ServerContext<'host' | 'metadata' | 'outcomes'>;
+    readonly reader: LogReader;
+  },
   name: PartitionName,
 ): Pick<PartitionCursorOptions, 'readHere' | 'readElsewhere'> {
   return {
     readHere(from, maxBytes) {
       const elsewhere = (): LocalRead & { readonly type: 'Elsewhere' } => {
-        const segment = segmentContaining(parts.metadata.state, name, from);
+        const segment = segmentContaining(metadata.state, name, from);
         return { type: 'Elsewhere', segment: assertDefined(segment, 'It was just read') };
       };
-      const attempt = parts.host.deviceReads.attempt(() => reader.readHere(name, from, maxBytes));
+      const attempt = host.deviceReads.attempt(() => reader.readHere(name, from, maxBytes));
       const found = attempt instanceof Loading ? elsewhere() : attempt;
       if (found.type !== 'Batches' && found.type !== 'Elsewhere') return found;
       const { segment } = found.type === 'Elsewhere' ? found : elsewhere();
@@ -42,7 +48,7 @@ export function committedReads(
         local.type === 'Batches'
           ? { ...local.read, bytes: new Uint8Array(local.read.bytes) }
           : await reader.readElsewhere(segment, from, maxBytes);
-      const { bytes, nextOffset } = await parts.outcomes.committedOf(name, read);
+      const { bytes, nextOffset } = await outcomes.committedOf(name, read);
       if (nextOffset <= from) {
         throw new WalrusError(
           'REPLICA_UNKNOWN',

@@ -5,6 +5,8 @@ import { CONFIRM_DELIVERY } from '../../../protocol/peer/requests.ts';
 import type { PartitionName } from '../../log/router.ts';
 import type { ServerContext } from '../../server/serverContext.ts';
 
+type Context = ServerContext<'rpc'>;
+
 const CONFIRM_TIMEOUT_MS = 1000;
 /** All attempts together take less time than the cursor waits. */
 const TRY_COUNT_MAX = 3;
@@ -18,11 +20,11 @@ interface Batch {
 }
 
 export class Deliveries {
-  readonly #context: ServerContext;
+  readonly #context: Context;
   #batches = new Map<string, Batch>();
   #isFlushPlanned = false;
 
-  constructor(context: ServerContext) {
+  constructor(context: Context) {
     this.#context = context;
   }
 
@@ -47,7 +49,7 @@ export class Deliveries {
     const request = { ...name, deliveries };
     for (let tries = 1; tries <= TRY_COUNT_MAX; tries += 1) {
       try {
-        await this.#context.parts.rpc.call(address, CONFIRM_DELIVERY, request, CONFIRM_TIMEOUT_MS);
+        await this.#context.rpc.call(address, CONFIRM_DELIVERY, request, CONFIRM_TIMEOUT_MS);
         return;
       } catch (error) {
         if (!isWalrusError(error)) throw error;

@@ -22,6 +22,10 @@ import type { LogProgress } from '../../log/read/progress.ts';
 import type { PartitionName, Router } from '../../log/router.ts';
 import type { ServerContext } from '../../server/serverContext.ts';
 
+type Context = ServerContext<
+  'host' | 'identity' | 'metadata' | 'outcomes' | 'rpc' | 'segments' | 'self' | 'storage'
+>;
+
 /** How long a rollover waits for deliveries. Shorter than the timeout of `beforeClose` hooks. */
 const DRAIN_MS_MAX = 500;
 const COMMIT_RETRY_MS = 100;
@@ -41,7 +45,7 @@ export interface LocalCursor {
 }
 
 export interface CursorServices {
-  readonly context: ServerContext;
+  readonly context: Context;
   readonly router: Router;
   readonly reader: LogReader;
   readonly progress: LogProgress;
@@ -59,7 +63,7 @@ export class LocalCursors {
 
   constructor(services: CursorServices) {
     this.#services = services;
-    const { rpc, segments } = services.context.parts;
+    const { rpc, segments } = services.context;
     segments.beforeClose((segment) => this.#handOver(segment));
     rpc.handle(CONFIRM_DELIVERY, ({ topic, partition, deliveries }, from) => {
       const cursor = this.#owned.get(keyOf({ topic, partition }))?.cursor;
@@ -83,7 +87,7 @@ export class LocalCursors {
    */
   get(name: PartitionName): LocalCursor | null {
     const leadership = this.#services.router.leadership(name);
-    const { segments } = this.#services.context.parts;
+    const { segments } = this.#services.context;
     if (leadership?.type !== 'Here' || !segments.namesEnd(leadership.segment)) return null;
     if (this.#closing.has(leadership.segment.segmentId)) return null;
     const key = keyOf(name);

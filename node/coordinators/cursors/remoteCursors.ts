@@ -10,6 +10,8 @@ import type { CursorRecord } from './cursorRecord.ts';
 import { asWalrusError } from '../../log/append/appender.ts';
 import type { ServerContext } from '../../server/serverContext.ts';
 
+type Context = ServerContext<'identity' | 'rpc' | 'storage'>;
+
 /** How long another node may take to respond. */
 const REQUEST_TIMEOUT_MS = 1000;
 
@@ -23,7 +25,7 @@ export interface RemoteResult {
 }
 
 export class RemoteCursors {
-  readonly #context: ServerContext;
+  readonly #context: Context;
   readonly #deliveries: Deliveries;
   /**
    * By topic and node: the last request whose response this node received and kept (TakeNext,
@@ -33,7 +35,7 @@ export class RemoteCursors {
   /** The number of the last request of this process. */
   #sequence = 0;
 
-  constructor(context: ServerContext) {
+  constructor(context: Context) {
     this.#context = context;
     this.#deliveries = new Deliveries(context);
   }
@@ -57,7 +59,7 @@ export class RemoteCursors {
    * Takes up to `count` records from the partitions of a topic that the node at an address leads.
    */
   async take(address: string, topic: string, count: number): Promise<RemoteResult> {
-    const { rpc, identity, storage } = this.#context.parts;
+    const { rpc, identity, storage } = this.#context;
     // Until then, the next process would have the same boot epoch, and repeat these sequences.
     if (!storage.isRegistered) {
       const failure = new WalrusError('METADATA_UNAVAILABLE', 'This node is starting: try again');

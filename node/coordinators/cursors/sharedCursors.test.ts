@@ -42,7 +42,7 @@ function world(leaders: readonly string[], responses: readonly Partial<TakeNextR
     happened.push('wait');
     return Promise.resolve();
   };
-  const context = { clock: new ManualClock(), limits: { requestTimeoutMs: 1000 }, parts };
+  const context = { clock: new ManualClock(), limits: { requestTimeoutMs: 1000 }, ...parts };
   // Doubles: a node that only forwards needs nothing else.
   const services = { context, router, progress: { moved } } as unknown as CursorServices;
   const cursors = new SharedCursors(services);

@@ -47,7 +47,7 @@ export class SharedCursors {
     this.#services = services;
     this.#remote = new RemoteCursors(services.context);
     this.#local = new LocalCursors(services);
-    const { rpc, metadata } = services.context.parts;
+    const { rpc, metadata } = services.context;
     metadata.onApplied(({ segments, isRestored }) => {
       if (segments.size === 0 && !isRestored) return;
       this.#dropDeletedTopics();
@@ -69,7 +69,7 @@ export class SharedCursors {
   }
 
   get #self(): NodeId {
-    return this.#services.context.parts.self.nodeId;
+    return this.#services.context.self.nodeId;
   }
 
   /** Takes the next record from any partition of a topic, within the request timeout. */

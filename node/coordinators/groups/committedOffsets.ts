@@ -22,12 +22,14 @@ import type { OffsetCommitter } from './offsetCommitter.ts';
 import type { Router } from '../../log/router.ts';
 import type { ServerContext } from '../../server/serverContext.ts';
 
+type Context = ServerContext<'metadata'>;
+
 export class CommittedOffsets {
-  readonly #context: ServerContext;
+  readonly #context: Context;
   readonly #router: Router;
   readonly #committer: OffsetCommitter;
 
-  constructor(context: ServerContext, router: Router, committer: OffsetCommitter) {
+  constructor(context: Context, router: Router, committer: OffsetCommitter) {
     this.#context = context;
     this.#router = router;
     this.#committer = committer;
@@ -107,7 +109,7 @@ export class CommittedOffsets {
     const isFound = isEmpty ? hasGroup(metadata, group) : metadata.groups.has(group);
     if (!isFound) throw groupNotFound(group);
     const command = { type: 'DeleteGroup', group, unchangedSince } as const;
-    const result = await this.#context.parts.metadata.propose(command);
+    const result = await this.#context.metadata.propose(command);
     if (!result.ok) throw new WalrusError(result.code, result.message);
   }
 

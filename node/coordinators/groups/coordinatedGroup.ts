@@ -20,7 +20,7 @@ import { restoreGroup } from './restoreGroup.ts';
 const LABEL_LENGTH_MAX = 200;
 
 export interface CoordinatedGroupOptions {
-  readonly context: ServerContext;
+  readonly context: ServerContext<'metadata'>;
   readonly name: string;
   readonly epoch: LogIndex;
   readonly memory: GroupMemory;
@@ -45,11 +45,11 @@ export class CoordinatedGroup {
   constructor(options: CoordinatedGroupOptions) {
     this.#options = options;
     const { context, name, epoch, memory } = options;
-    const { clock, quotas, parts } = context;
+    const { clock, quotas } = context;
     this.epoch = epoch;
     this.usedMs = clock.monotonicMs();
     let idCount = 0;
-    const metadata = parts.metadata.state;
+    const metadata = context.metadata.state;
     const members = metadata.groupMembers.get(name) ?? null;
     const stored = { ...groupRecordOf(metadata, name), members };
     this.#groupOptions = {
@@ -131,7 +131,7 @@ export class CoordinatedGroup {
     this.#isPlanned = false;
     if (this.#isClosed) return;
     const { context, name: group } = this.#options;
-    const { metadata } = context.parts;
+    const { metadata } = context;
     const result = await metadata.propose(this.#command());
     if (!result.ok) this.close();
     else if (metadata.state.groupMembers.get(group)?.length === 0 && !this.#hasWarned) {
@@ -150,7 +150,7 @@ export class CoordinatedGroup {
       type: 'StoreMembers',
       group,
       epoch,
-      unchangedSince: context.parts.metadata.state.lastApplied,
+      unchangedSince: context.metadata.state.lastApplied,
       protocolType: label(protocolType),
       generation,
       members: (members?.length ?? 0) > MAX_COMMAND_PAYLOAD_BYTES ? new Uint8Array(0) : members,

@@ -2,6 +2,7 @@ import { expect, test } from '@jest/globals';
 import { WalrusError } from '../../../base/errors.ts';
 import type { Router } from '../../log/router.ts';
 import type { ServerContext } from '../../server/serverContext.ts';
+import type { NodeParts } from '../../start/nodeParts.ts';
 import { DescribedMembers } from './describedMembers.ts';
 import type { GroupCoordinator } from './groupCoordinator.ts';
 
@@ -21,7 +22,7 @@ function membersWith(hasStoredMembers: boolean, remote?: Handler): DescribedMemb
     shares: new Set(),
   };
   return new DescribedMembers(
-    { parts: { rpc } } as unknown as ServerContext,
+    { rpc } as unknown as ServerContext<keyof NodeParts>,
     { metadata, addressOf: () => 'node1' } as unknown as Router,
     { describe: () => null, load: () => Promise.resolve(false) } as unknown as GroupCoordinator,
   );

@@ -11,18 +11,20 @@ import { assignedPartitions } from './membership.ts';
 import { quoted } from '../../../base/text/quoting.ts';
 import { groupTypeOf } from './groupType.ts';
 
+type Context = ServerContext<'rpc'>;
+
 /** How long the coordinator may take to respond. */
 const REQUEST_TIMEOUT_MS = 1000;
 
 export class DescribedMembers {
-  readonly #context: ServerContext;
+  readonly #context: Context;
   readonly #router: Router;
 
   /** Registers the peer request handler. */
-  constructor(context: ServerContext, router: Router, coordinator: GroupCoordinator) {
+  constructor(context: Context, router: Router, coordinator: GroupCoordinator) {
     this.#context = context;
     this.#router = router;
-    context.parts.rpc.handle(GROUP_MEMBERS, async ({ group }) => {
+    context.rpc.handle(GROUP_MEMBERS, async ({ group }) => {
       if (coordinator.describe(group) === null) await coordinator.load(group);
       const loaded = coordinator.describe(group);
       if (loaded === null && router.metadata.groupMembers.has(group)) throw membersUnknown(group);
@@ -37,7 +39,7 @@ export class DescribedMembers {
     const address = this.#router.addressOf(coordinator.nodeId);
     if (address === null) return undefined;
     try {
-      const { rpc } = this.#context.parts;
+      const { rpc } = this.#context;
       return (await rpc.call(address, GROUP_MEMBERS, { group }, REQUEST_TIMEOUT_MS)).members;
     } catch (error) {
       if (!isWalrusError(error)) throw error;

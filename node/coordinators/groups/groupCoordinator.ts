@@ -36,6 +36,8 @@ import type {
   MemberClaim,
 } from './group.ts';
 
+type Context = ServerContext<'drain' | 'health' | 'metadata' | 'self' | 'session'>;
+
 const PASS_MS = 1000;
 /** How often this node looks for groups that an earlier coordinator has left behind. */
 const SWEEP_MS = 60_000;
@@ -58,7 +60,7 @@ const EXCLUSIONS: ReadonlySet<GroupProblem | null> = new Set([
 ] as const);
 
 export class GroupCoordinator {
-  readonly #context: ServerContext;
+  readonly #context: Context;
   readonly #committer: OffsetCommitter<OffsetsCommit>;
   readonly #groups = new Map<string, CoordinatedGroup>();
   /** Groups that this node is taking over or releasing. */
@@ -70,9 +72,9 @@ export class GroupCoordinator {
   /** When this node last sent the members of a group away. */
   #movedMs = Number.NEGATIVE_INFINITY;
 
-  constructor(context: ServerContext, expiry: GroupExpiry) {
+  constructor(context: Context, expiry: GroupExpiry) {
     this.#context = context;
-    const { metadata } = context.parts;
+    const { metadata } = context;
     this.#committer = new OffsetCommitter(metadata, expiry, (commits) => ({
       type: 'CommitOffsets',
       commits,
@@ -82,12 +84,12 @@ export class GroupCoordinator {
   }
 
   get #metadata(): Metadata {
-    return this.#context.parts.metadata.state;
+    return this.#context.metadata.state;
   }
 
   /** The nodes that may coordinate groups. Those that drain or leave do only if no other can. */
   #eligibleNodeIds(): NodeId[] {
-    const { drain, self, session } = this.#context.parts;
+    const { drain, self, session } = this.#context;
     const { stayingNodeIds, aliveNodeIds } = session;
     const isOut = this.#isUnfit && drain.hasSuccessor;
     const able = [...(stayingNodeIds.size > 0 ? stayingNodeIds : aliveNodeIds)].filter(
@@ -102,12 +104,12 @@ export class GroupCoordinator {
   }
 
   get #isUnfit(): boolean {
-    const { drain, health, self } = this.#context.parts;
+    const { drain, health, self } = this.#context;
     return drain.isDraining || health.isDegraded(self.nodeId);
   }
 
   get #isLeaving(): boolean {
-    const { drain, self } = this.#context.parts;
+    const { drain, self } = this.#context;
     if (this.#isUnfit) return drain.hasSuccessor;
     return this.#isDecommissioned(self.nodeId) && !this.#eligibleNodeIds().includes(self.nodeId);
   }
@@ -128,7 +130,7 @@ export class GroupCoordinator {
 
   /** Like `nodeOf`, but cheaper for many groups. */
   placement(): (name: string) => NodeId {
-    const { self } = this.#context.parts;
+    const { self } = this.#context;
     const eligible = this.#eligibleNodeIds();
     const choose = (group: string): NodeId => chooseCoordinator(group, eligible);
     return (name) => {
@@ -140,7 +142,7 @@ export class GroupCoordinator {
   }
 
   isHere(name: string): boolean {
-    return !this.#isStopped && this.nodeOf(name) === this.#context.parts.self.nodeId;
+    return !this.#isStopped && this.nodeOf(name) === this.#context.self.nodeId;
   }
 
   /** null: this node has not loaded the group. */
@@ -156,7 +158,7 @@ export class GroupCoordinator {
     if (!this.#groups.has(name) && !this.isHere(name)) return false;
     try {
       await this.#groups.get(name)?.whenStored;
-      await this.#context.parts.metadata.barrier();
+      await this.#context.metadata.barrier();
       if (!this.#metadata.groupMembers.has(name))
         return this.#groups.has(name) || this.isHere(name);
       await this.#takeOver(name);
@@ -341,7 +343,7 @@ export class GroupCoordinator {
     await this.#change(name, async () => {
       const context = this.#context;
       const memory = this.#memory;
-      const epoch = await this.#setCoordinator(name, context.parts.self.nodeId);
+      const epoch = await this.#setCoordinator(name, context.self.nodeId);
       if (epoch === null || this.#epochOf(name) !== epoch || this.#isStopped) return;
       const onClosed = (): void => void this.#groups.delete(name);
       this.#groups.set(name, new CoordinatedGroup({ context, name, epoch, memory, onClosed }));
@@ -362,7 +364,7 @@ export class GroupCoordinator {
 
   /** @returns the new epoch; null if another node won the race. */
   async #setCoordinator(group: string, nodeId: NodeId | null): Promise<LogIndex | null> {
-    const { metadata } = this.#context.parts;
+    const { metadata } = this.#context;
     const expectedEpoch = this.#epochOf(group);
     const result = await metadata.propose({
       type: 'NameCoordinator',
@@ -434,8 +436,7 @@ export class GroupCoordinator {
   async #sweep(): Promise<void> {
     const { coordinators, groupMembers } = this.#metadata;
     for (const name of new Set([...coordinators.keys(), ...groupMembers.keys()])) {
-      if (this.#groups.has(name) || !this.#context.parts.session.isFresh || !this.isHere(name))
-        continue;
+      if (this.#groups.has(name) || !this.#context.session.isFresh || !this.isHere(name)) continue;
       await (this.#metadata.groupMembers.has(name) ? this.#takeOver(name) : this.#release(name));
     }
   }

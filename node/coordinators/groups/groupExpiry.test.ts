@@ -8,6 +8,7 @@ import type { Command, OffsetsCommit } from '../../state/commands.ts';
 import { isFullFor } from '../../state/groupQueries.ts';
 import { TestCluster, createTopic, place, plan } from '../../state/testing/fixture.ts';
 import type { ServerContext } from '../../server/serverContext.ts';
+import type { NodeParts } from '../../start/nodeParts.ts';
 import { OffsetCommitter } from './offsetCommitter.ts';
 import { GroupExpiry } from './groupExpiry.ts';
 
@@ -28,10 +29,11 @@ function stage({ groupRetentionMs = 0, level = 3 } = {}) {
     clock,
     limits: { groupRetentionMs },
     logger: { log: (_level: string, _message: string, { group }: LogFields) => logged.push(group) },
-    parts: { self: place(1), metadata: { state, isLeader: true, propose } },
-  } as unknown as ServerContext;
+    self: place(1),
+    metadata: { state, isLeader: true, propose },
+  } as unknown as ServerContext<keyof NodeParts>;
   const committer = new OffsetCommitter<OffsetsCommit>(
-    context.parts.metadata,
+    context.metadata,
     new GroupExpiry(context),
     (commits) => ({ type: 'CommitOffsets', commits }),
   );

@@ -18,6 +18,8 @@ import { appliedPolicy } from '../../state/policies.ts';
 import type { ServerContext } from '../../server/serverContext.ts';
 import { countRedrivable, hasUnfinished } from '../../state/shares.ts';
 
+type Context = ServerContext<'metadata' | 'self'>;
+
 /** How often the metadata leader looks for idle groups. */
 const PASS_MS = 60_000;
 /** A group can be evicted only after this idle time: Kafka's default retention of offsets. */
@@ -33,13 +35,13 @@ interface IdleGroup {
 }
 
 export class GroupExpiry {
-  readonly #context: ServerContext;
+  readonly #context: Context;
   #timer: Timer | null = null;
   #evicting: Promise<void> | null = null;
   #nextEvictionMs = -Infinity;
   #nextQueueEvictionMs = -Infinity;
 
-  constructor(context: ServerContext) {
+  constructor(context: Context) {
     this.#context = context;
     this.#declareRetention().catch(this.#onFailure);
     this.#schedule();
@@ -56,8 +58,8 @@ export class GroupExpiry {
    * @throws {WalrusError} The failure of a proposal.
    */
   async evictFor(group: string): Promise<boolean> {
-    const { clock, parts } = this.#context;
-    while (isFullFor(parts.metadata.state, group)) {
+    const { clock, metadata } = this.#context;
+    while (isFullFor(metadata.state, group)) {
       if (clock.monotonicMs() < this.#nextEvictionMs) return false;
       this.#evicting ??= this.#evict().finally(() => (this.#evicting = null));
       await this.#evicting;
@@ -71,9 +73,9 @@ export class GroupExpiry {
    * @throws {WalrusError} The failure of a proposal.
    */
   async evictQueuesFor(group: string): Promise<boolean> {
-    const { clock, parts } = this.#context;
+    const { clock } = this.#context;
     if (clock.monotonicMs() < this.#nextQueueEvictionMs) return false;
-    const metadata = parts.metadata.state;
+    const metadata = this.#context.metadata.state;
     const { groups, groupConfigs, shares } = metadata;
     const lacksConfigs = groupConfigs.size >= maxGroupsAt(metadata) && !groupConfigs.has(group);
     const full = lacksConfigs ? groupConfigs : shares;
@@ -93,8 +95,7 @@ export class GroupExpiry {
     return (await this.#expire(oldest, 'limit')) > 0;
   }
 
-  readonly #hasOffsets = (group: string): boolean =>
-    this.#context.parts.metadata.state.groups.has(group);
+  readonly #hasOffsets = (group: string): boolean => this.#context.metadata.state.groups.has(group);
 
   async #evict(): Promise<void> {
     if (await this.#evictOldest(this.#hasOffsets)) return;
@@ -116,15 +117,15 @@ export class GroupExpiry {
   };
 
   #declareRetention(): Promise<void> {
-    const { parts, limits } = this.#context;
+    const { metadata, self, limits } = this.#context;
     const groupRetention = limits.groupRetentionMs ?? 0;
-    return declareOwnPolicies(parts.metadata, parts.self.nodeId, { groupRetention });
+    return declareOwnPolicies(metadata, self.nodeId, { groupRetention });
   }
 
   async #pass(): Promise<void> {
     await this.#declareRetention();
-    const { clock, parts, limits } = this.#context;
-    const { state: metadata, isLeader } = parts.metadata;
+    const { clock, limits } = this.#context;
+    const { state: metadata, isLeader } = this.#context.metadata;
     if (!isLeader) return;
     const unchangedSince = metadata.lastApplied;
     const isNewlyIdle = (group: string): boolean =>
@@ -132,7 +133,7 @@ export class GroupExpiry {
       isIdleSince(metadata, group, unchangedSince);
     if ([...groupsWithState(metadata)].some(isNewlyIdle)) {
       const nowMs = Math.floor(clock.wallMs());
-      await parts.metadata.propose({ type: 'MarkIdleGroups', unchangedSince, nowMs });
+      await this.#context.metadata.propose({ type: 'MarkIdleGroups', unchangedSince, nowMs });
     }
     const groupRetentionMs = appliedPolicy(
       metadata,
@@ -144,10 +145,10 @@ export class GroupExpiry {
   }
 
   #idleFor(atLeastMs: number, isWanted: (group: string) => boolean): IdleGroup[] {
-    const { clock, parts } = this.#context;
+    const { clock, metadata } = this.#context;
     const nowMs = clock.wallMs();
     const found: IdleGroup[] = [];
-    for (const [group, { idleSinceMs }] of parts.metadata.state.groupRecords) {
+    for (const [group, { idleSinceMs }] of metadata.state.groupRecords) {
       if (idleSinceMs === null || nowMs - idleSinceMs < atLeastMs) continue;
       if (isWanted(group)) found.push({ group, idleMs: nowMs - idleSinceMs });
     }
@@ -159,15 +160,15 @@ export class GroupExpiry {
    * @returns how many of them are gone.
    */
   async #expire(idle: readonly IdleGroup[], reason: 'limit' | 'retention'): Promise<number> {
-    const { logger, parts } = this.#context;
-    const metadata = parts.metadata.state;
+    const { logger } = this.#context;
+    const metadata = this.#context.metadata.state;
     const unchangedSince = metadata.lastApplied;
     const level = reason === 'limit' ? 'warn' : 'info';
     let count = 0;
     for (let at = 0; at < idle.length; at += BATCH_COUNT) {
       const batch = idle.slice(at, at + BATCH_COUNT);
       const groups = batch.map(({ group }) => group);
-      await parts.metadata.propose({ type: 'ExpireGroups', groups, unchangedSince });
+      await this.#context.metadata.propose({ type: 'ExpireGroups', groups, unchangedSince });
       const gone = batch.filter(({ group }) => !hasGroup(metadata, group));
       for (const each of gone) logger.log(level, 'deleted an idle group', { ...each, reason });
       count += gone.length;

@@ -7,6 +7,8 @@ import { CHANGED_ENDS } from '../../../protocol/peer/lag.ts';
 import type { EndsResponse } from '../../../protocol/peer/lag.ts';
 import type { NodeParts } from '../../start/nodeParts.ts';
 
+type Parts = Pick<NodeParts, 'identity' | 'rpc' | 'segments' | 'metadata' | 'host'>;
+
 /** The range of versions for one boot. A later boot uses higher ones. */
 const VERSIONS_PER_BOOT = 2 ** 32;
 
@@ -16,11 +18,11 @@ interface KnownEnd {
 }
 
 export class ChangedEnds {
-  readonly #parts: NodeParts;
+  readonly #parts: Parts;
   #known: ReadonlyMap<SegmentId, KnownEnd> = new Map();
   #version: number;
 
-  constructor(parts: NodeParts) {
+  constructor(parts: Parts) {
     this.#parts = parts;
     this.#version = parts.identity.bootEpoch * VERSIONS_PER_BOOT;
     parts.rpc.handle(CHANGED_ENDS, ({ since }) => this.#since(since));

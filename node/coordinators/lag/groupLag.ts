@@ -19,8 +19,12 @@ import { UnreadRecords, lagStartOf } from './unreadRecords.ts';
 import type { PartitionOffset } from './unreadRecords.ts';
 import { countWithoutHoles, lowestValidOffset } from '../../state/gaps.ts';
 
+type Context = ServerContext<
+  'host' | 'identity' | 'metadata' | 'outcomes' | 'rpc' | 'segments' | 'session'
+>;
+
 export interface GroupLagServices {
-  readonly context: ServerContext;
+  readonly context: Context;
   readonly router: Router;
   readonly reader: LogReader;
   readonly offsets: OffsetLookup;
@@ -28,7 +32,7 @@ export interface GroupLagServices {
 }
 
 export class GroupLag {
-  readonly #context: ServerContext;
+  readonly #context: Context;
   readonly #router: Router;
   readonly #offsets: OffsetLookup;
   readonly #unread: UnreadRecords;
@@ -39,15 +43,14 @@ export class GroupLag {
   /** Registers the peer request handlers. */
   constructor(services: GroupLagServices) {
     const { context, router } = services;
-    const { clock, parts } = context;
+    const { clock, metadata, session } = context;
     this.#context = context;
     this.#router = router;
     this.#offsets = services.offsets;
     this.#members = services.members;
     this.#unread = new UnreadRecords(context, router);
     new UnreadResponder(services);
-    new ChangedEnds(parts);
-    const { metadata, session } = parts;
+    new ChangedEnds(context);
     this.#moves = new OffsetMoves({ clock, metadata, isCurrent: () => session.isFresh });
   }
 

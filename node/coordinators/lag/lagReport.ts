@@ -8,7 +8,6 @@ import type { Offset } from '../../../base/units.ts';
 import type { OffsetLookup } from '../../log/read/offsetLookup.ts';
 import type { Router } from '../../log/router.ts';
 import type { GroupLagReport, GroupTopicLag } from '../../metrics/metrics.ts';
-import type { NodeParts } from '../../start/nodeParts.ts';
 import { nextReadable } from '../../state/queries.ts';
 import type { GroupOffset, OffsetsByTopic } from '../../state/types.ts';
 import type { ServerContext } from '../../server/serverContext.ts';
@@ -54,7 +53,7 @@ interface GroupTotal {
 const NO_LAG: TopicLag = { records: 0, lagging: [] };
 
 export interface LagReportOptions {
-  readonly context: ServerContext;
+  readonly context: ServerContext<'metadata' | 'rpc'>;
   readonly router: Router;
   readonly offsets: OffsetLookup;
   readonly unread: UnreadRecords;
@@ -66,7 +65,6 @@ export interface LagReportOptions {
 
 export class LagReport {
   readonly #options: LagReportOptions;
-  readonly #parts: NodeParts;
   readonly #ends: PartitionEnds;
   #lags = new Map<string, GroupTotal>();
   readonly #changedGroups = new Set<string>();
@@ -76,13 +74,12 @@ export class LagReport {
 
   constructor(options: LagReportOptions) {
     this.#options = options;
-    this.#parts = options.context.parts;
-    this.#ends = new PartitionEnds(this.#parts);
+    this.#ends = new PartitionEnds(options.context);
   }
 
   /** null on every node but the metadata leader, and before its first report. */
   get latest(): GroupLagReport | null {
-    const { state: metadata, isLeader } = this.#parts.metadata;
+    const { state: metadata, isLeader } = this.#options.context.metadata;
     if (!isLeader || this.#latest === null) return null;
     const groups = this.#latest.groups.filter(({ group }) => metadata.groups.has(group));
     return { ...this.#latest, groups };
@@ -90,7 +87,7 @@ export class LagReport {
 
   start(): void {
     if (this.#options.groupsMax === 0) return;
-    this.#parts.metadata.onApplied(({ groups, topics, isRestored }) => {
+    this.#options.context.metadata.onApplied(({ groups, topics, isRestored }) => {
       if (isRestored) this.#forget();
       // Also on a follower: it may lead again before it has forgotten its last report.
       for (const group of groups) this.#changedGroups.add(group);
@@ -106,7 +103,7 @@ export class LagReport {
   async #repeat(): Promise<void> {
     while (!this.#isStopped) {
       await this.#pause(REPORT_INTERVAL_MS);
-      if (this.#parts.metadata.isLeader) await this.#refresh();
+      if (this.#options.context.metadata.isLeader) await this.#refresh();
       else this.#forget();
     }
   }
@@ -151,7 +148,7 @@ export class LagReport {
 
   /** Updates the groups that these changes affect, and returns all groups. */
   async #update(groups: ReadonlySet<string>, topics: ReadonlySet<string>): Promise<GroupTotal[]> {
-    const metadata = this.#parts.metadata.state;
+    const metadata = this.#options.context.metadata.state;
     const totals = this.#lags;
     for (const group of groups) if (!metadata.groups.has(group)) totals.delete(group);
     let count = 0;
@@ -190,7 +187,7 @@ export class LagReport {
     offsets: ReadonlyMap<number, GroupOffset>,
     before: TopicLag = NO_LAG,
   ): TopicLag {
-    const metadata = this.#parts.metadata.state;
+    const metadata = this.#options.context.metadata.state;
     const known = new Map(before.lagging.map((each) => [each.partition, each]));
     const lagging: Lagging[] = [];
     let records = 0;
@@ -259,7 +256,7 @@ export class LagReport {
     const { topic, partition, next, unread, end: to } = committed;
     const from = lagStartOf(next, unread);
     if (from >= to) return null;
-    const metadata = this.#parts.metadata.state;
+    const metadata = this.#options.context.metadata.state;
     const nowMs = context.clock.wallMs();
     const behindMs = unread?.oldestMs === undefined ? null : Math.max(0, nowMs - unread.oldestMs);
     const evidence = { metadata, group, behindMs: behindMs ?? 0, nowMs };

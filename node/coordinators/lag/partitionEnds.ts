@@ -9,15 +9,17 @@ import type { NodeParts } from '../../start/nodeParts.ts';
 import { unsealedSegment } from '../../state/queries.ts';
 import type { NodeRecord } from '../../state/types.ts';
 
+type Parts = Pick<NodeParts, 'rpc' | 'metadata'>;
+
 const REQUEST_TIMEOUT_MS = 1000;
 
 export class PartitionEnds {
-  readonly #parts: NodeParts;
+  readonly #parts: Parts;
   readonly #ends = new Map<SegmentId, Offset>();
   /** The version of each node's last response. */
   readonly #versions = new Map<NodeId, number>();
 
-  constructor(parts: NodeParts) {
+  constructor(parts: Parts) {
     this.#parts = parts;
   }
 

@@ -10,6 +10,8 @@ import type { Unread } from '../../../protocol/peer/lag.ts';
 import type { ServerContext } from '../../server/serverContext.ts';
 import type { PartitionName, Router } from '../../log/router.ts';
 
+type Context = ServerContext<'rpc'>;
+
 /** How long all leaders together may take. */
 const TOTAL_TIMEOUT_MS = 2000;
 /** How long one of them may take. */
@@ -35,10 +37,10 @@ export function lagStartOf(from: Offset, unread: Unread | null | undefined): Off
 }
 
 export class UnreadRecords {
-  readonly #context: ServerContext;
+  readonly #context: Context;
   readonly #router: Router;
 
-  constructor(context: ServerContext, router: Router) {
+  constructor(context: Context, router: Router) {
     this.#context = context;
     this.#router = router;
   }
@@ -84,7 +86,7 @@ export class UnreadRecords {
     queries: readonly Query[],
     { found, timeoutMs }: { found: (Unread | null)[]; timeoutMs: number },
   ): Promise<void> {
-    const { rpc } = this.#context.parts;
+    const { rpc } = this.#context;
     try {
       const request = { offsets: queries };
       const { unread } = await rpc.call(address, FIRST_UNREAD, request, timeoutMs);

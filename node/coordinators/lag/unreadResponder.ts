@@ -32,7 +32,7 @@ export class UnreadResponder {
 
   constructor(services: SearchServices) {
     this.#services = services;
-    const { rpc } = services.context.parts;
+    const { rpc } = services.context;
     rpc.handle(FIRST_UNREAD, (request) => this.#serve(request));
   }
 
@@ -67,7 +67,7 @@ export class UnreadResponder {
     const { router, context } = this.#services;
     const segment = router.metadata.segments.get(segmentId);
     if (segment === undefined || !router.isMine(segment)) return undefined;
-    if (!context.parts.segments.namesEnd(segment)) return undefined;
+    if (!context.segments.namesEnd(segment)) return undefined;
     const { topic, topicId, partition } = segment;
     const firstOffset = nextReadable(router.metadata, segment, offset);
     const key = `${topicId}/${partition}/${firstOffset}`;
@@ -77,7 +77,7 @@ export class UnreadResponder {
       topic,
       partition,
       sinceMs,
-      endOffset: context.parts.host.highWatermark(segment),
+      endOffset: context.host.highWatermark(segment),
     };
     const progress = earlier?.progress ?? { firstOffset, isFinal: false };
     return { key, search: new UnreadSearch(this.#services, range, progress) };

@@ -23,6 +23,8 @@ import { Loading } from '../../storage/read/deviceReads.ts';
 import type { ReadResult } from '../../storage/types.ts';
 import { appendedAtMs } from './recordTime.ts';
 
+type Context = ServerContext<'host' | 'outcomes' | 'rpc' | 'segments'>;
+
 /** Most searches end within so many batches, which are read one by one. */
 const SINGLE_COUNT_MAX = 4;
 const PIECE_BYTES = 128 * KIB;
@@ -34,7 +36,7 @@ const EVICTED_LAG_MAX = 16;
 export const DOWNLOAD_AFTER_MS = 60_000;
 
 export interface SearchServices {
-  readonly context: ServerContext;
+  readonly context: Context;
   readonly router: Router;
   readonly reader: LogReader;
 }
@@ -71,7 +73,7 @@ export class UnreadSearch {
   /** Searches as far as a few batches of this disk tell. */
   begin(): void {
     const { reader, context } = this.#services;
-    const { deviceReads } = context.parts.host;
+    const { deviceReads } = context.host;
     for (let count = 0; count < SINGLE_COUNT_MAX && !this.isDone; count += 1) {
       const { firstOffset } = this.progress;
       const local = deviceReads.attempt(() => reader.readHere(this.range, firstOffset, 1), true);
@@ -84,7 +86,7 @@ export class UnreadSearch {
 
   /** Continues with other replicas and the outcomes of transactions, up to one that is open. */
   async finish(untilMs: number): Promise<void> {
-    const { clock, parts } = this.#services.context;
+    const { clock, outcomes } = this.#services.context;
     try {
       for (let count = 0; !this.isDone && clock.monotonicMs() < untilMs; count += 1) {
         const from = this.progress.firstOffset;
@@ -92,7 +94,7 @@ export class UnreadSearch {
         if (read === null) return;
         this.#advance(read, false);
         if (!this.progress.isFinal)
-          this.#advance(await parts.outcomes.committedOf(this.range, read), true);
+          this.#advance(await outcomes.committedOf(this.range, read), true);
         if (this.progress.firstOffset === from) return;
         await sleep(clock, 0);
       }

@@ -15,7 +15,7 @@ import { UnreadRecords, lagStartOf } from '../lag/unreadRecords.ts';
 import { tallyOf } from './tally.ts';
 
 export interface BacklogServices {
-  readonly context: ServerContext;
+  readonly context: ServerContext<'rpc'>;
   readonly router: Router;
   readonly offsets: OffsetLookup;
 }

@@ -16,6 +16,8 @@ import type { ShareLog } from './shareLog.ts';
 import type { HeldRange } from './heldRange.ts';
 import type { ShareWindow } from './shareWindow.ts';
 
+type Context = ServerContext<'metadata'>;
+
 /** What one round writes at most, apart from one larger record. */
 const LETTER_COUNT_MAX = 500;
 const ROUND_BYTES_MAX = 256 * KIB;
@@ -60,11 +62,11 @@ export function deadRecordsOf(
 }
 
 export class DeadLetters {
-  readonly #context: ServerContext;
+  readonly #context: Context;
   readonly #appender: Appender;
   readonly #authorizer: Authorizer;
 
-  constructor(context: ServerContext, appender: Appender, authorizer: Authorizer) {
+  constructor(context: Context, appender: Appender, authorizer: Authorizer) {
     this.#context = context;
     this.#appender = appender;
     this.#authorizer = authorizer;
@@ -73,7 +75,7 @@ export class DeadLetters {
   /** Whether the user who set up dead letters may still read a queue's topic, or write theirs. */
   permits(who: DeadLetterUser | undefined, operation: 'Read' | 'Write', topic: string): boolean {
     if (who === undefined || !this.#authorizer.isEnforced) return true;
-    if (who.hasPassword && !this.#context.parts.metadata.state.users.has(who.user)) return false;
+    if (who.hasPassword && !this.#context.metadata.state.users.has(who.user)) return false;
     const caller = { ...who, account: null, address: '', isEncrypted: true };
     return this.#authorizer.permits(caller, { operation, resource: 'topic', name: topic });
   }
@@ -94,9 +96,8 @@ export class DeadLetters {
 
   /** @returns false if the letters are too large. */
   async #tryAppend(name: ShareName, topic: string, dead: readonly DeadRecord[]): Promise<boolean> {
-    const { clock, parts } = this.#context;
-    const partition =
-      name.partition % (parts.metadata.state.topics.get(topic)?.partitions.length ?? 1);
+    const { clock, metadata } = this.#context;
+    const partition = name.partition % (metadata.state.topics.get(topic)?.partitions.length ?? 1);
     const builder = new RecordBatchBuilder({ maxBytes: FRAME_LIMIT_BYTES_MAX });
     const timestampMs = Math.floor(clock.wallMs());
     try {

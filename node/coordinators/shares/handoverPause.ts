@@ -8,17 +8,19 @@ import type { ServerContext } from '../../server/serverContext.ts';
 import { RUNNING_JOBS_MS_MAX } from '../../state/lockHosts.ts';
 import { isHandingOver } from './shareLeader.ts';
 
+type Context = ServerContext<'drain' | 'metadata' | 'self' | 'session'>;
+
 /** Twice the default lock duration, so that only jobs with longer or renewed locks outlast it. */
 export const PAUSE_MS = 60_000;
 export const PAUSE_INTERVAL_MS = 600_000;
 
 export class HandoverPause {
-  readonly #context: ServerContext;
+  readonly #context: Context;
   readonly #name: PartitionName;
   /** Since when the partition is to move. */
   #sinceMs: number | null = null;
 
-  constructor(context: ServerContext, name: PartitionName) {
+  constructor(context: Context, name: PartitionName) {
     this.#context = context;
     this.#name = name;
   }
@@ -26,7 +28,7 @@ export class HandoverPause {
   get isPaused(): boolean {
     const waitedMs = this.#measureWait();
     if (waitedMs === null) return false;
-    const { drain } = this.#context.parts;
+    const { drain } = this.#context;
     return drain.holdsJobsBack || this.#isLeaving || waitedMs % PAUSE_INTERVAL_MS < PAUSE_MS;
   }
 
@@ -36,14 +38,14 @@ export class HandoverPause {
   }
 
   get #isLeaving(): boolean {
-    const { metadata, self } = this.#context.parts;
+    const { metadata, self } = this.#context;
     return metadata.state.leavingNodes.has(self.nodeId);
   }
 
   #measureWait(): number | null {
-    const { clock, parts } = this.#context;
+    const { clock } = this.#context;
     const nowMs = clock.monotonicMs();
-    this.#sinceMs = isHandingOver(parts, this.#name) ? (this.#sinceMs ?? nowMs) : null;
+    this.#sinceMs = isHandingOver(this.#context, this.#name) ? (this.#sinceMs ?? nowMs) : null;
     return this.#sinceMs === null ? null : nowMs - this.#sinceMs;
   }
 }

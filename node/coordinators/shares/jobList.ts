@@ -23,7 +23,7 @@ const KEYS_MS_MAX = 3000;
 const ASKED_COUNT_MAX = 32;
 
 interface ListServices {
-  readonly context: ServerContext;
+  readonly context: ServerContext<'metadata'>;
   readonly queues: QueueRouter;
   readonly reads: ShareReads;
 }
@@ -55,7 +55,7 @@ async function jobsOf(
   state: JobState,
 ): Promise<ListedJobs> {
   const { group, topic, partition, pending, waiting } = share;
-  const configs = shareConfigsOf(context.parts.metadata.state, group);
+  const configs = shareConfigsOf(context.metadata.state, group);
   const ranges = pending
     .flat()
     .filter((range) => stageOf(range) === state)

@@ -114,10 +114,10 @@ export class LocalShares {
       budget: new WaitingBudget(context),
       hasSession: (lockId) => this.sessionIds.has(lockId),
     };
-    context.parts.drain.waitForJobs(() =>
+    context.drain.waitForJobs(() =>
       [...this.#loaded.values()].some((each) => each.hasRunningJobs && each.isCurrent),
     );
-    context.parts.metadata.onApplied(() => this.#sweepLater());
+    context.metadata.onApplied(() => this.#sweepLater());
     this.#sweepLater();
   }
 
@@ -127,27 +127,27 @@ export class LocalShares {
 
   /** An unregistered start shares its boot epoch, and so its lock and write ids, with the next. */
   #mayServe(name: ShareName): boolean {
-    const { parts } = this.#services.context;
+    const { storage, self } = this.#services.context;
     return (
       !this.#isStopped &&
-      parts.storage.isRegistered &&
-      shareLeaderOf(parts, name) === parts.self.nodeId
+      storage.isRegistered &&
+      shareLeaderOf(this.#services.context, name) === self.nodeId
     );
   }
 
   #open(name: ShareName): SharePartition | WalrusError {
-    const { parts, clock } = this.#services.context;
+    const { metadata, clock } = this.#services.context;
     const key = shareKey(name);
     let partition = this.#loaded.get(key);
     if (partition?.isCurrent !== true) {
       partition?.close();
-      const stored = parts.metadata.state.shares.get(name);
+      const stored = metadata.state.shares.get(name);
       if (stored === undefined || !this.#mayServe(name)) return notShareLeader(name);
       partition = new SharePartition(this.#services, stored);
       this.#loaded.set(key, partition);
     }
     partition.usedMs = clock.monotonicMs();
-    const { idleSinceMs } = groupRecordOf(parts.metadata.state, name.group);
+    const { idleSinceMs } = groupRecordOf(metadata.state, name.group);
     if (idleSinceMs !== null && clock.wallMs() - idleSinceMs > KEEP_ALIVE_MS)
       void partition.store();
     return partition;
@@ -307,7 +307,7 @@ export class LocalShares {
 
   /** @throws {WalrusError} NOT_LEADER, also until a new leader has read the log. */
   upcoming(name: ShareName): ReturnType<Dispatcher['upcoming']> {
-    const stored = this.#services.context.parts.metadata.state.shares.get(name);
+    const stored = this.#services.context.metadata.state.shares.get(name);
     if (stored !== undefined && isCopied(stored)) return [];
     const opened = this.#open(name);
     if (opened instanceof WalrusError) throw opened;
@@ -322,13 +322,13 @@ export class LocalShares {
 
   /** A failed record is kept for as long as its topic has it. The next sweep retries. */
   #discardDeleted(stored: ShareProgress): void {
-    const metadata = this.#services.context.parts.metadata.state;
+    const metadata = this.#services.context.metadata.state;
     const start = partitionRecord(metadata, stored.topic, stored.partition)?.logStartOffset ?? 0;
     if (!hasFailedBefore(stored, start)) return;
-    const { logger, parts } = this.#services.context;
+    const { logger, bounds } = this.#services.context;
     const { group, topic, partition } = stored;
     const report = ({ discarded: count }: FailedResolution): void => {
-      parts.bounds.note('JobRetention');
+      bounds.note('JobRetention');
       const fields = { group, topic, partition, count };
       logger.log('warn', 'failed records were deleted before their redrive', fields);
     };
@@ -338,7 +338,7 @@ export class LocalShares {
   /** Releases the locks of a Kafka session. */
   endSession(group: string, lockId: string): void {
     this.sessionIds.delete(lockId);
-    for (const name of this.#services.context.parts.metadata.state.shares.ofGroup(group)) {
+    for (const name of this.#services.context.metadata.state.shares.ofGroup(group)) {
       const partition = this.#loaded.get(shareKey(name));
       if (partition?.isCurrent === true)
         partition.release(({ label }) => label === lockId, 'The consumer closed its session.');
@@ -346,9 +346,8 @@ export class LocalShares {
   }
 
   #sweepLater(): void {
-    const { clock, parts } = this.#services.context;
-    if (this.#sweepTimer !== null || this.#isStopped || parts.metadata.state.shares.count === 0)
-      return;
+    const { clock, metadata } = this.#services.context;
+    if (this.#sweepTimer !== null || this.#isStopped || metadata.state.shares.count === 0) return;
     this.#sweepTimer = clock.setTimer(SWEEP_MS, () => {
       this.#sweepTimer = null;
       this.#sweep();
@@ -358,10 +357,10 @@ export class LocalShares {
 
   /** Locks must expire, dead letters be written and jobs become due, even if no worker comes. */
   #sweep(): void {
-    const { clock, parts } = this.#services.context;
-    for (const stored of parts.metadata.state.shares.all()) {
-      const isLed = shareLeaderOf(parts, stored) === parts.self.nodeId;
-      if (isLed && needsLeader(parts.metadata.state, stored)) this.#open(stored);
+    const { clock, metadata, self } = this.#services.context;
+    for (const stored of metadata.state.shares.all()) {
+      const isLed = shareLeaderOf(this.#services.context, stored) === self.nodeId;
+      if (isLed && needsLeader(metadata.state, stored)) this.#open(stored);
       this.#discardDeleted(stored);
     }
     for (const [key, partition] of this.#loaded) {

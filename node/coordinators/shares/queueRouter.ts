@@ -44,6 +44,10 @@ import { shareLeaderOf } from './shareLeader.ts';
 import { STORE_MS_MAX } from './shareStore.ts';
 import { type UnsentOutcome, holdUntilSent, toAcks } from './unsentJobs.ts';
 
+type Context = ServerContext<
+  'drain' | 'health' | 'metadata' | 'rpc' | 'self' | 'session' | 'starvation'
+>;
+
 const WAIT_MS_MAX = 60_000;
 const WATCH_MS = 1000;
 const RETRY_MS = 100;
@@ -73,7 +77,7 @@ interface Locks {
 }
 
 export class QueueRouter {
-  readonly #context: ServerContext;
+  readonly #context: Context;
   readonly #router: Router;
   readonly #local: LocalShares;
   readonly #admin: ShareAdmin;
@@ -88,7 +92,7 @@ export class QueueRouter {
     this.#router = router;
     this.#local = local;
     this.#admin = admin;
-    const { rpc } = context.parts;
+    const { rpc } = context;
     rpc.handle(ACQUIRE_SHARES, (request) => this.#acquireHere(request));
     rpc.handle(AWAIT_SHARES, (request) =>
       local.whenAvailable(namesOf(request), WATCH_MS).then(() => null),
@@ -145,7 +149,7 @@ export class QueueRouter {
     const first = Math.floor(((this.#receiveCount * Math.SQRT2) % 1) * count);
     const all = Array.from({ length: count }, (_, at) => (first + at) % count);
     const byLeader = Map.groupBy(all, (partition) =>
-      shareLeaderOf(this.#context.parts, { topic, partition }),
+      shareLeaderOf(this.#context, { topic, partition }),
     );
     return [...byLeader].map(([leader, partitions]) => ({ group, topic, partitions, leader }));
   }
@@ -248,7 +252,7 @@ export class QueueRouter {
     const results = [...found.results.values()];
     const deliveries = results.flatMap((each) => (each instanceof WalrusError ? [] : each));
     if (deliveries.length === 0 && results[0] instanceof WalrusError) throw results[0];
-    const { nodeId } = this.#context.parts.self;
+    const { nodeId } = this.#context.self;
     return {
       lockId: deliveries[0]?.lockId ?? lockId,
       lockDurationMs,
@@ -306,14 +310,14 @@ export class QueueRouter {
     api: Api<Request, Response>,
     request: Request,
   ): Promise<Response> {
-    const { clock, parts } = this.#context;
-    const deadlineMs = clock.monotonicMs() + STORE_MS_MAX + parts.starvation.ownGraceMs;
+    const { clock, starvation } = this.#context;
+    const deadlineMs = clock.monotonicMs() + STORE_MS_MAX + starvation.ownGraceMs;
     for (;;) {
       if (this.#router.metadata.shares.get(request) === undefined) {
         await this.#router.findPartition(request);
         await this.#admin.start(request.group, request.topic, 'none');
       }
-      const result = await this.#call(shareLeaderOf(parts, request), api, request).catch(
+      const result = await this.#call(shareLeaderOf(this.#context, request), api, request).catch(
         asWalrusError,
       );
       if (!(result instanceof WalrusError)) return result;
@@ -329,17 +333,17 @@ export class QueueRouter {
     request: Request,
     onLate?: (response: Response) => Promise<void>,
   ): Promise<Response> {
-    const { clock, parts } = this.#context;
+    const { clock, rpc, health, session, self } = this.#context;
     const address = leader === null ? null : this.#router.addressOf(leader);
     if (leader !== null && address !== null) {
-      const response = parts.rpc.call(address, api, request, CALL_MS);
+      const response = rpc.call(address, api, request, CALL_MS);
       // A node that leads although it is bypassed has the only replica.
-      const isOnlyChoice = parts.health.isBypassed(leader);
+      const isOnlyChoice = health.isBypassed(leader);
       const mayRespond = (): boolean =>
-        isOnlyChoice ? parts.session.aliveNodeIds.has(leader) : isAwaited(leader, parts);
+        isOnlyChoice ? session.aliveNodeIds.has(leader) : isAwaited(leader, this.#context);
       do {
         if (await within(clock, LIVENESS_CHECK_MS, response)) return await response;
-      } while (mayRespond() || leader === parts.self.nodeId);
+      } while (mayRespond() || leader === self.nodeId);
       void response.then(onLate, asWalrusError);
     }
     throw new WalrusError('NOT_LEADER', 'A partition of the queue has no leader at the moment');

@@ -35,7 +35,7 @@ const EVICTION_COUNT_MAX = 100;
 export type ShareDefaults = 'kafka' | 'walrus' | 'none';
 
 export class ShareAdmin {
-  readonly #context: ServerContext;
+  readonly #context: ServerContext<'metadata'>;
   readonly #router: Router;
   readonly #offsets: OffsetLookup;
   readonly #expiry: GroupExpiry;
@@ -196,7 +196,7 @@ export class ShareAdmin {
 
   async #propose(command: Extract<Command, { group: string }>): Promise<void> {
     for (let evictions = 0; ; evictions += 1) {
-      const result = await this.#context.parts.metadata.propose(command);
+      const result = await this.#context.metadata.propose(command);
       if (result.ok) return;
       const mayEvict = result.code === 'LIMIT_REACHED' && evictions < EVICTION_COUNT_MAX;
       if (!mayEvict || !(await this.#expiry.evictQueuesFor(command.group)))

@@ -2,6 +2,7 @@
  * Reads records for share partitions, through the ordinary fetch path. Locking is synchronous and
  * uses only what is cached, so a slow read holds up no other partition.
  */
+import type { Clock } from '../../../base/system/clock.ts';
 import { assertDefined } from '../../../base/assert.ts';
 import { WalrusError, isWalrusError } from '../../../base/errors.ts';
 import { sleep } from '../../../base/system/clock.ts';
@@ -63,7 +64,7 @@ export class ShareReads {
   readonly #cached = new Map<DeliveryChunk, Map<number, DeliveryChunk>>();
   #sizeBytes = 0;
   #readingCount = 0;
-  readonly #clock: ServerContext['clock'];
+  readonly #clock: Clock;
   /** How many share partitions are open. */
   logCount = 0;
 

@@ -57,6 +57,8 @@ import { ShareWriter } from './shareWriter.ts';
 import type { WaitingBudget } from './waitingBudget.ts';
 import { type Failure, ownFailure } from './storedErrors.ts';
 
+type Context = ServerContext<'bounds' | 'drain' | 'metadata' | 'self' | 'session' | 'storage'>;
+
 /** How often running Kafka jobs are checked for a pending move. No lock is shorter. */
 const HANDOVER_CHECK_MS = 1000;
 const WARNING_INTERVAL_MS = 60_000;
@@ -68,7 +70,7 @@ const DISPATCHERS = { ordered: KeyOrder, scheduled: Schedule } as const;
 
 /** What the share partitions of a node are built on. */
 export interface ShareServices {
-  readonly context: ServerContext;
+  readonly context: Context;
   readonly progress: LogProgress;
   readonly reads: ShareReads;
   readonly offsets: OffsetLookup;
@@ -152,7 +154,7 @@ export class SharePartition {
   }
 
   get #metadata(): Metadata {
-    return this.#services.context.parts.metadata.state;
+    return this.#services.context.metadata.state;
   }
 
   get #logStartOffset(): number {
@@ -162,11 +164,13 @@ export class SharePartition {
 
   /** Whether this node still leads, and nobody else has changed or deleted the progress. */
   get isCurrent(): boolean {
-    const { parts } = this.#services.context;
+    const { self } = this.#services.context;
     const stored = this.#metadata.shares.get(this.name);
     const own = this.#writer;
     const isOwn = stored?.changedAt === own.stored.changedAt || stored?.writeId === own.writeId;
-    return !this.#isClosed && isOwn && shareLeaderOf(parts, this.name) === parts.self.nodeId;
+    return (
+      !this.#isClosed && isOwn && shareLeaderOf(this.#services.context, this.name) === self.nodeId
+    );
   }
 
   /** Whether a Kafka worker holds a record, or its outcome is not stored yet. */
@@ -260,7 +264,7 @@ export class SharePartition {
     const start = this.#logStartOffset;
     const isLost = (range: HeldRange): boolean => range.state === 'Waiting' && !isBehindKey(range);
     if (window.nextOffset < start || window.overlapping(0, start).some(isLost)) {
-      this.#services.context.parts.bounds.note('JobRetention');
+      this.#services.context.bounds.note('JobRetention');
       this.#warn('records were deleted before their queue had finished them', {});
       window.nextOffset = Math.max(window.nextOffset, start);
       window.edit(0, start, (range) => (isLost(range) ? null : range));
@@ -429,12 +433,12 @@ export class SharePartition {
   /** Q5: a worker that renews its lock forever does not keep its node from leaving. */
   #limitHandover(nowMs: number): void {
     const window = this.#window;
-    const { parts, logger } = this.#services.context;
+    const { bounds, logger } = this.#services.context;
     const jobCount = window.counts.InSession;
     if (jobCount === 0) return;
     this.#tickAt(nowMs + HANDOVER_CHECK_MS);
     if (!this.#handover.isOverdue) return;
-    parts.bounds.note('RunningJobs');
+    bounds.note('RunningJobs');
     logger.log('warn', 'a leader moves before its jobs have finished', { ...this.name, jobCount });
     for (const range of [...window.locked])
       if (range.state === 'InSession') window.put(interrupted(range));

@@ -14,6 +14,8 @@ import { hashKey } from './keyHash.ts';
 import { noteLengthOf } from './shareChanges.ts';
 import { isLocked } from './shareWindow.ts';
 
+type Context = ServerContext<'identity' | 'metadata' | 'self' | 'starvation'>;
+
 const IN_FLIGHT_COUNT_MAX = 2;
 /** How long an update is retried, which outlasts an election. */
 export const STORE_MS_MAX = 5000;
@@ -30,12 +32,12 @@ const HAS_LOCK_ENDS = '+';
 type Update = ShareUpdate & JobChanges;
 
 export class ShareStore {
-  readonly #context: ServerContext;
+  readonly #context: Context;
   /** At most one update waits for each share partition. */
   readonly #batcher: ProposalBatcher<Update, null>;
   #idCount = 0;
 
-  constructor(context: ServerContext) {
+  constructor(context: Context) {
     this.#context = context;
     this.#batcher = new ProposalBatcher({
       what: 'updates of queues',
@@ -49,7 +51,7 @@ export class ShareStore {
 
   /** Returns an id for a write or a lock. It is unique once this start is registered. */
   newId(): string {
-    const { self, identity } = this.#context.parts;
+    const { self, identity } = this.#context;
     this.#idCount += 1;
     return lockPrefixOf(self.diskId, identity.bootEpoch) + this.#idCount.toString(36);
   }
@@ -69,11 +71,11 @@ export class ShareStore {
    * @returns the progress with the update; null if another has won, or the outcome is unknown.
    */
   async write(update: Update): Promise<ShareProgress | null> {
-    const { clock, parts } = this.#context;
-    const deadlineMs = clock.monotonicMs() + STORE_MS_MAX + parts.starvation.ownGraceMs;
+    const { clock, starvation, metadata } = this.#context;
+    const deadlineMs = clock.monotonicMs() + STORE_MS_MAX + starvation.ownGraceMs;
     for (;;) {
       await this.#batcher.submit(update).catch(() => null); // the metadata shows the outcome
-      const stored = parts.metadata.state.shares.get(update);
+      const stored = metadata.state.shares.get(update);
       if (stored?.writeId === update.writeId) return stored;
       if (stored?.changedAt !== update.expectedAt || clock.monotonicMs() >= deadlineMs) return null;
       await sleep(clock, RETRY_MS);
@@ -81,7 +83,7 @@ export class ShareStore {
   }
 
   async #propose(updates: readonly Update[]): Promise<null[]> {
-    const { metadata } = this.#context.parts;
+    const { metadata } = this.#context;
     // The locks of Kafka's workers decide which leader every node advertises (Q5).
     const isOwn = !updates.some(
       (update) =>

@@ -5,23 +5,25 @@
 import type { ServerContext } from '../../server/serverContext.ts';
 import { maxWaitingJobsAt } from '../../state/limits.ts';
 
+type Context = ServerContext<'metadata'>;
+
 const SPENT_RATIO = 1.25;
 /** A schedule reads its log again to continue, which should be worth it. */
 const AMPLE_RATIO = 1.1;
 
 export class WaitingBudget {
   usedCount = 0;
-  readonly #parts: ServerContext['parts'];
+  readonly #context: Context;
 
-  constructor({ parts }: ServerContext) {
-    this.#parts = parts;
+  constructor(context: Context) {
+    this.#context = context;
   }
 
   get isSpent(): boolean {
-    return this.usedCount >= SPENT_RATIO * maxWaitingJobsAt(this.#parts.metadata.state);
+    return this.usedCount >= SPENT_RATIO * maxWaitingJobsAt(this.#context.metadata.state);
   }
 
   get isAmple(): boolean {
-    return this.usedCount < AMPLE_RATIO * maxWaitingJobsAt(this.#parts.metadata.state);
+    return this.usedCount < AMPLE_RATIO * maxWaitingJobsAt(this.#context.metadata.state);
   }
 }

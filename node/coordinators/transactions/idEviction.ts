@@ -9,6 +9,8 @@ import type { ServerContext } from '../../server/serverContext.ts';
 import { maxTransactionalIdsAt } from '../../state/limits.ts';
 import type { TransactionalId } from '../../state/transactions.ts';
 
+type Context = ServerContext<'bounds' | 'metadata' | 'steps'>;
+
 /** Finding them visits all ids, so this share of the limit goes at once. */
 const EVICTED_SHARE = 0.01;
 /** Ids that differ only in their numbers are a crowd from this share of all ids on. */
@@ -36,10 +38,10 @@ function* victimsAmong(ids: readonly TransactionalId[], count: number): Sliced<T
 }
 
 export class IdEviction {
-  readonly #context: ServerContext;
+  readonly #context: Context;
   #running: Promise<boolean> | null = null;
 
-  constructor(context: ServerContext) {
+  constructor(context: Context) {
     this.#context = context;
   }
 
@@ -53,8 +55,8 @@ export class IdEviction {
   }
 
   async #evict(): Promise<boolean> {
-    const { clock, logger, parts } = this.#context;
-    const metadata = parts.metadata.state;
+    const { clock, logger, steps, bounds } = this.#context;
+    const metadata = this.#context.metadata.state;
     const limit = maxTransactionalIdsAt(metadata);
     if (metadata.transactions.byId.size < limit) return true;
     const ids = [...metadata.transactions.byId.values()];
@@ -63,10 +65,10 @@ export class IdEviction {
     if (latest === undefined) return false;
     await Promise.all(
       victims.map(({ transactionalId, usedAtMs }) =>
-        parts.steps.submit({ type: 'Expire', transactionalId, usedAtMs }),
+        steps.submit({ type: 'Expire', transactionalId, usedAtMs }),
       ),
     );
-    parts.bounds.note('TransactionalIds');
+    bounds.note('TransactionalIds');
     logger.log('info', 'transactional ids were evicted at their limit', {
       limit,
       count: victims.length,

@@ -37,7 +37,7 @@ export interface TransactionClaim extends Producer {
 }
 
 export interface TransactionsServices {
-  readonly context: ServerContext;
+  readonly context: ServerContext<'bounds' | 'metadata' | 'steps'>;
   readonly router: Router;
   readonly coordinator: GroupCoordinator;
   readonly expiry: GroupExpiry;
@@ -211,7 +211,7 @@ export class Transactions {
     }
     if (producerEpoch < 0)
       return { ok: false, code: 'PRODUCER_FENCED', message: 'it has another epoch' };
-    return await context.parts.steps.submit(step);
+    return await context.steps.submit(step);
   }
 }
 

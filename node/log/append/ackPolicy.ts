@@ -10,6 +10,8 @@ import { registeredAddress, segmentContaining, topicConfigsOf } from '../../stat
 import type { ReplicaPlace } from '../../state/types.ts';
 import type { PartitionName } from '../router.ts';
 
+type Context = ServerContext<'metadata' | 'rpc' | 'session'>;
+
 const REPLICA_END_TIMEOUT_MS = 2000;
 
 /** What a producer can request. A mirror's batches count as `quorum`. */
@@ -21,7 +23,7 @@ export type RequestedAcks = Exclude<ForwardedAcks, 'mirror'>;
  * @returns 0 if the ack quorum is enough.
  */
 export function replicasBeyondQuorum(
-  { parts: { metadata } }: ServerContext,
+  { metadata }: Context,
   topic: string,
   acks: RequestedAcks,
 ): number {
@@ -39,17 +41,17 @@ export function replicasBeyondQuorum(
  * @returns an error if too few are alive. The batch would be stored, time out, and be stored again.
  */
 export function ackLevelOf(
-  context: ServerContext,
+  context: Context,
   segmentId: SegmentId,
   acks: RequestedAcks,
 ): AckLevel | WalrusError {
   const level = acks === 'majority' ? 'quorum' : acks;
-  const segment = context.parts.metadata.state.segments.get(segmentId);
+  const segment = context.metadata.state.segments.get(segmentId);
   if (segment === undefined) return level;
   const { topic, partition, ensemble } = segment;
   const needed = replicasBeyondQuorum(context, topic, acks);
   if (needed === 0) return level;
-  const { aliveNodeIds } = context.parts.session;
+  const { aliveNodeIds } = context.session;
   const liveCount = ensemble.filter(({ nodeId }) => aliveNodeIds.has(nodeId)).length;
   if (liveCount >= needed)
     return acks === 'quorum' && needed < ensemble.length ? 'allButOne' : 'all';
@@ -67,11 +69,11 @@ function describeNeed(acks: RequestedAcks, needed: number): string {
  * @returns null if enough replicas have the batch, and otherwise TIMED_OUT.
  */
 export async function checkDuplicate(
-  context: ServerContext,
+  context: Context,
   name: PartitionName,
   { baseOffset, acks }: { readonly baseOffset: Offset; readonly acks: RequestedAcks },
 ): Promise<WalrusError | null> {
-  const { metadata, rpc } = context.parts;
+  const { metadata, rpc } = context;
   const segment = segmentContaining(metadata.state, name, baseOffset);
   // Otherwise the leader has counted them, or the batch has been deleted or has left the disks.
   if (segment?.state !== 'SEALED') return null;

@@ -14,6 +14,19 @@ import { QueuedBatch } from './queuedBatch.ts';
 import type { Append } from './queuedBatch.ts';
 import { Recompression } from './recompression.ts';
 
+type Context = ServerContext<
+  | 'background'
+  | 'health'
+  | 'identity'
+  | 'markers'
+  | 'metadata'
+  | 'rpc'
+  | 'segments'
+  | 'session'
+  | 'starvation'
+  | 'storage'
+>;
+
 /** How often busy queues check their timeouts, and retry a segment that has cut batches off. */
 const TICK_MS = 50;
 /** More queues take turns. Otherwise their retries could keep the node from renewing its lease. */
@@ -36,13 +49,13 @@ export class AppendQueues {
   #runCount = 0;
   #isStopped = false;
 
-  constructor(context: ServerContext, router: Router) {
+  constructor(context: Context, router: Router) {
     this.recompression = new Recompression(context);
     const nextRun = (): number => (this.#runCount += 1);
     this.#services = { context, router, nextRun };
     new IncomingRuns(context);
-    context.parts.segments.onLeading(({ segment }) => this.#advance(segment));
-    context.parts.metadata.onApplied((change) => this.#onApplied(change));
+    context.segments.onLeading(({ segment }) => this.#advance(segment));
+    context.metadata.onApplied((change) => this.#onApplied(change));
   }
 
   get isStopped(): boolean {
@@ -94,16 +107,14 @@ export class AppendQueues {
 
   /** Tells the metadata leader through which protocols this node's clients write. */
   #reportProtocols(): void {
-    const { parts, traffic } = this.#services.context;
+    const { metadata, rpc, traffic } = this.#services.context;
     const report = traffic.takeProtocolReport();
     this.#reportTimer = null;
-    const address = parts.metadata.leaderAddress;
+    const address = metadata.leaderAddress;
     if (address === null) return;
-    parts.rpc
-      .call(address, REPORT_PROTOCOLS, report, REPORT_INTERVAL_MS)
-      .catch((error: unknown) => {
-        if (!isWalrusError(error)) throw error; // only a hint, and further writes bring the next
-      });
+    rpc.call(address, REPORT_PROTOCOLS, report, REPORT_INTERVAL_MS).catch((error: unknown) => {
+      if (!isWalrusError(error)) throw error; // only a hint, and further writes bring the next
+    });
   }
 
   #tickSoon(): void {

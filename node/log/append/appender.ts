@@ -16,6 +16,8 @@ import { type Destination, admitBatches, admitMirrored } from './topicPolicy.ts'
 import type { AppendMirroredRequest } from '../../../protocol/client/mirrors.ts';
 import { topicNotFound } from '../router.ts';
 
+type Context = ServerContext<'metadata'>;
+
 /** Caps the timeout of a request. */
 const TIMEOUT_MS_MAX = 600_000;
 /** The pause between lookups of a partition while the metadata is unavailable. */
@@ -34,11 +36,11 @@ export interface Produced extends ProduceResponse {
 export type OnProduced = (result: Produced | WalrusError) => void;
 
 export class Appender {
-  readonly #context: ServerContext;
+  readonly #context: Context;
   readonly #router: Router;
   readonly #queues: AppendQueues;
 
-  constructor(context: ServerContext, router: Router, queues: AppendQueues) {
+  constructor(context: Context, router: Router, queues: AppendQueues) {
     this.#context = context;
     this.#router = router;
     this.#queues = queues;

@@ -7,28 +7,30 @@ import type { FlushRequest } from '../../../protocol/peer/forwarding.ts';
 import type { ServerContext } from '../../server/serverContext.ts';
 import { isAwaited } from '../outage.ts';
 
+type Context = ServerContext<'bounds' | 'health' | 'metadata' | 'rpc' | 'session'>;
+
 /** After this, the batches that wait are rejected. It is Java's `delivery.timeout.ms`. */
 export const FLUSH_WAIT_MS_MAX = 120_000;
 /** A request may be lost, so it is repeated. The earlier ones still count: they are further on. */
 const REPEAT_MS = 5000;
 
 export class FlushRequests {
-  readonly #context: ServerContext;
+  readonly #context: Context;
   /** Ends each pending request, if its node dies or is bypassed. */
   readonly #awaited = new Map<(failure: null) => void, NodeId>();
 
-  constructor(context: ServerContext) {
+  constructor(context: Context) {
     this.#context = context;
     const check = (): void => {
-      for (const [end, nodeId] of this.#awaited) if (!isAwaited(nodeId, context.parts)) end(null);
+      for (const [end, nodeId] of this.#awaited) if (!isAwaited(nodeId, context)) end(null);
     };
-    context.parts.session.onLiveness(check);
-    context.parts.health.onSample(check);
+    context.session.onLiveness(check);
+    context.health.onSample(check);
   }
 
   /** @returns why the node may still have earlier batches; null if it has none. */
   send(nodeId: NodeId, request: FlushRequest): Promise<WalrusError | null> {
-    const { clock, parts } = this.#context;
+    const { clock, metadata, rpc } = this.#context;
     const untilMs = clock.monotonicMs() + FLUSH_WAIT_MS_MAX;
     return new Promise((resolve) => {
       let timer: Timer | undefined;
@@ -43,13 +45,13 @@ export class FlushRequests {
         if (!['TIMED_OUT', 'OVERLOADED'].includes(error.code)) end(null);
       };
       const ask = (): void => {
-        const address = parts.metadata.state.nodes.get(nodeId)?.peerAddress;
+        const address = metadata.state.nodes.get(nodeId)?.peerAddress;
         const leftMs = untilMs - clock.monotonicMs();
         if (address === undefined) end(null);
         else if (leftMs <= 0) end(this.#giveUp(nodeId, request));
         else {
           timer = clock.setTimer(REPEAT_MS, ask);
-          parts.rpc.call(address, FLUSH_PARTITION, request, leftMs).then(() => end(null), onError);
+          rpc.call(address, FLUSH_PARTITION, request, leftMs).then(() => end(null), onError);
         }
       };
       this.#awaited.set(end, nodeId);
@@ -59,7 +61,7 @@ export class FlushRequests {
 
   #giveUp(nodeId: NodeId, { topic, partition }: FlushRequest): WalrusError {
     const why = `node ${nodeId} has not flushed earlier batches within ${FLUSH_WAIT_MS_MAX} ms`;
-    this.#context.parts.bounds.note('HandoverFlush');
+    this.#context.bounds.note('HandoverFlush');
     this.#context.logger.log('warn', 'a handover rejects batches to keep their order', {
       topic,
       partition,

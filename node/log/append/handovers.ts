@@ -24,6 +24,8 @@ import { DISAGREEMENT_MS_MAX, LeaderHistory } from './leaderHistory.ts';
 import type { Tenure } from './leaderHistory.ts';
 import { notServed, releasedError } from './stall.ts';
 
+type Context = ServerContext<'bounds' | 'health' | 'metadata' | 'rpc' | 'self' | 'session'>;
+
 /** A flush first waits for batches that were sent just before the one that has caused it. */
 const TRANSIT_MS = 5;
 /** More may be on the wire, so a handover waits until none has come for this long... */
@@ -95,7 +97,7 @@ interface Passage extends PartitionName, Origin {
 
 export class Handovers {
   readonly moves: LeaderMoves;
-  readonly #context: ServerContext;
+  readonly #context: Context;
   readonly #history: LeaderHistory;
   /** By topic and partition, until the topic is deleted. */
   readonly #inflows = new Map<string, Inflow[]>();
@@ -104,13 +106,13 @@ export class Handovers {
   readonly #connections = new Map<ProducerConnection, Set<Tenure>>();
   readonly #queues: Pick<AppendQueues, 'releasedMs'>;
 
-  constructor(context: ServerContext, queues: Pick<AppendQueues, 'releasedMs'>) {
+  constructor(context: Context, queues: Pick<AppendQueues, 'releasedMs'>) {
     this.#queues = queues;
     this.#context = context;
     this.#history = new LeaderHistory(context);
     this.moves = new LeaderMoves(context, this.#history);
     this.#flushes = new FlushRequests(context);
-    const { rpc, metadata } = context.parts;
+    const { rpc, metadata } = context;
     rpc.handle(FLUSH_PARTITION, (request) => this.#flush(request).then(() => null));
     metadata.onApplied(({ isRestored, topics }) => {
       for (const name of isRestored ? this.#inflows.keys() : topics) {
@@ -203,7 +205,7 @@ export class Handovers {
     tenure: Tenure,
     { topic, partition, readMs }: PartitionName & Origin,
   ): void {
-    const { self } = this.#context.parts;
+    const { self } = this.#context;
     const { leader } = tenure;
     const isHandover = leader === self.nodeId;
     // A client that keeps writing here has not been away, whatever has changed meanwhile.
@@ -228,12 +230,12 @@ export class Handovers {
 
   /** Has the nodes flush that a lane's client may have come from; null if there are none. */
   #flushed(lane: Lane, tenure: Tenure, name: PartitionName): Gate {
-    const { parts } = this.#context;
+    const { self } = this.#context;
     const { leader } = tenure;
     if (leader === null) return null;
-    const isHandover = leader === parts.self.nodeId;
+    const isHandover = leader === self.nodeId;
     const flushes = (isHandover ? this.#history.formersOf(tenure) : [leader])
-      .filter((id) => isAwaited(id, parts))
+      .filter((id) => isAwaited(id, this.#context))
       .map((id) => this.#flushes.send(id, { ...name, leader }));
     if (flushes.length === 0) return null;
     if (!isHandover) return this.#reconsider(firstError(flushes), lane, name);
@@ -243,29 +245,29 @@ export class Handovers {
 
   /** The client may have known before this node that it leads. That needs a handover's flush. */
   async #reconsider(flushed: Gate, lane: Lane, name: PartitionName): Promise<WalrusError | null> {
-    const { clock, parts } = this.#context;
+    const { clock, self } = this.#context;
     const startMs = clock.monotonicMs();
     const error = await flushed;
     if (error !== null) return error;
     if (clock.monotonicMs() - startMs >= DISAGREEMENT_MS_MAX) await this.#catchUp();
     const tenure = this.#history.tenureOf(name);
-    return tenure?.leader === parts.self.nodeId ? await this.#flushed(lane, tenure, name) : null;
+    return tenure?.leader === self.nodeId ? await this.#flushed(lane, tenure, name) : null;
   }
 
   /** A node that is short of CPU can be behind for longer than a few heartbeats. */
   async #catchUp(): Promise<void> {
-    await this.#context.parts.metadata.barrier().catch((error: unknown) => {
+    await this.#context.metadata.barrier().catch((error: unknown) => {
       if (!isWalrusError(error)) throw error; // without a quorum, no leader changes
     });
   }
 
   async #flush(request: FlushRequest): Promise<void> {
-    const { clock, parts } = this.#context;
+    const { clock, self } = this.#context;
     await sleep(clock, TRANSIT_MS);
     const isAgreed = await this.#awaitAgreement(request);
     const inflow = this.#inflows.get(request.topic)?.[request.partition];
     if (inflow === undefined) return;
-    if (request.leader !== parts.self.nodeId) {
+    if (request.leader !== self.nodeId) {
       const lanes = [...this.#connections.keys()].flatMap((each) => inflow.lanes.get(each) ?? []);
       if (isAgreed) await Promise.all(lanes.map((lane) => this.#awaitBacklog(lane, request)));
       // Requests behind a gate cannot begin, and the gate may be waiting for the sender's flush.
@@ -305,7 +307,7 @@ export class Handovers {
       if ([...awaited].some((tenure) => tenure.sinceMs >= sinceMs)) return;
       if (clock.monotonicMs() - startMs >= BACKLOG_MS_MAX) {
         const what = 'a handover may reorder the unread batches of a producer without idempotence';
-        this.#context.parts.bounds.note('HandoverBacklog');
+        this.#context.bounds.note('HandoverBacklog');
         logger.log('warn', what, { ...name, waitedMs: BACKLOG_MS_MAX });
         return;
       }

@@ -14,21 +14,25 @@ import type { ServerContext } from '../../server/serverContext.ts';
 import { RunReceiver, obsolete } from './runReceiver.ts';
 import type { OnVerdict } from './leaderAppend.ts';
 
+type Context = ServerContext<
+  'background' | 'identity' | 'markers' | 'metadata' | 'rpc' | 'segments' | 'session'
+>;
+
 const REPLACED = new WalrusError('NOT_LEADER', 'A later run has replaced this one');
 
 /** By the sender's disk id, then by partition. */
 type TopicRuns = Map<string, Map<number, RunReceiver>>;
 
 export class IncomingRuns {
-  readonly #context: ServerContext;
+  readonly #context: Context;
   /** By topic name: runs are numbered across topics, so a recreated topic needs no new entry. */
   readonly #topics = new Map<string, TopicRuns>();
   /** Runs that wait for their segment to open, or for a transaction. */
   readonly #holding = new Map<SegmentId, Set<RunReceiver>>();
 
-  constructor(context: ServerContext) {
+  constructor(context: Context) {
     this.#context = { ...context, clock: new BatchingClock(context.clock) };
-    const { rpc, metadata, segments } = context.parts;
+    const { rpc, metadata, segments } = context;
     rpc.handle(ORDERED_APPEND, (request) => this.#fromPeer(request));
     metadata.onApplied((change) => this.#onApplied(change));
     segments.onLeading(({ segment }) => this.#wake([segment.segmentId]));
@@ -36,7 +40,7 @@ export class IncomingRuns {
 
   #fromPeer(request: OrderedAppend): Promise<BatchVerdict> {
     const { leader, batch } = request;
-    const { diskId, bootEpoch } = this.#context.parts.identity;
+    const { diskId, bootEpoch } = this.#context.identity;
     if (leader.diskId !== diskId || leader.bootEpoch !== bootEpoch) {
       throw new WalrusError('TIMED_OUT', 'The outcome is unknown: the leader has restarted');
     }
@@ -89,7 +93,7 @@ export class IncomingRuns {
   #onApplied(change: MetadataChange): void {
     const concernsAll = change.isRestored || change.disks.size + change.transactions.size > 0;
     this.#wake(concernsAll ? this.#holding.keys() : change.segments);
-    const { topics, nextSegmentId } = this.#context.parts.metadata.state;
+    const { topics, nextSegmentId } = this.#context.metadata.state;
     for (const name of change.isRestored ? this.#topics.keys() : change.topics) {
       const senders = this.#topics.get(name);
       if (senders === undefined || topics.has(name)) continue;

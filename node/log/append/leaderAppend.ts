@@ -13,6 +13,10 @@ import type { PartitionName } from '../router.ts';
 import { ackLevelOf, checkDuplicate, replicasBeyondQuorum } from './ackPolicy.ts';
 import { stampBatch } from './topicPolicy.ts';
 
+type Context = ServerContext<
+  'background' | 'markers' | 'metadata' | 'rpc' | 'segments' | 'session'
+>;
+
 /** Called once. */
 export type OnVerdict = (verdict: BatchVerdict) => void;
 
@@ -30,12 +34,11 @@ export interface LeaderBatch {
  * @param isFresh - A metadata barrier has begun and ended since the batch arrived.
  */
 export function admissionOf(
-  { parts }: ServerContext,
+  { segments, markers }: Context,
   segmentId: SegmentId,
   batch: Uint8Array,
   isFresh: boolean,
 ): BatchAdmission | 'Opening' {
-  const { segments, markers } = parts;
   const stage = segments.stageOf(segmentId);
   if (stage === 'Opening') return stage;
   if (stage !== 'Open') return new WalrusError('SEGMENT_SEALED', `Segment ${segmentId} is closed`);
@@ -48,12 +51,12 @@ export function admissionOf(
  * Appends an admitted batch. The segment cuts it off at once, or at the seal with all behind it.
  */
 export function appendAsLeader(
-  context: ServerContext,
+  context: Context,
   { topic, partition, segmentId }: PartitionName & { readonly segmentId: SegmentId },
   { bytes, shared, acks, sentMs }: LeaderBatch,
   done: OnVerdict,
 ): void {
-  const { clock, metrics, parts } = context;
+  const { clock, metrics, segments, background } = context;
   const recordsCount = recordsCountOf(bytes);
   const sizeBytes = bytes.length;
   const isMirrored = acks === 'mirror';
@@ -66,37 +69,32 @@ export function appendAsLeader(
     done({ type: 'Failed', error: level });
     return;
   }
-  parts.segments.append(
-    { topic, partition, isMirrored, shared },
-    bytes,
-    level,
-    (error, outcome) => {
-      if (error !== null) done(verdictOf(error));
-      if (outcome === null) return;
-      const nowMs = clock.monotonicMs();
-      metrics.committed(recordsCount, sizeBytes, nowMs - sentMs);
-      parts.background.noteWrite('leader', sentMs, nowMs);
-      const { baseOffset, isDuplicate } = outcome;
-      const stored: BatchVerdict = { type: 'Stored', baseOffset, isDuplicate, appendTimeMs };
-      if (!isDuplicate || replicasBeyondQuorum(context, topic, wanted) === 0) {
-        done(stored);
-        return;
-      }
-      void checkDuplicate(context, { topic, partition }, { baseOffset, acks: wanted }).then(
-        (shortage) => done(shortage === null ? stored : { type: 'Failed', error: shortage }),
-      );
-    },
-  );
+  segments.append({ topic, partition, isMirrored, shared }, bytes, level, (error, outcome) => {
+    if (error !== null) done(verdictOf(error));
+    if (outcome === null) return;
+    const nowMs = clock.monotonicMs();
+    metrics.committed(recordsCount, sizeBytes, nowMs - sentMs);
+    background.noteWrite('leader', sentMs, nowMs);
+    const { baseOffset, isDuplicate } = outcome;
+    const stored: BatchVerdict = { type: 'Stored', baseOffset, isDuplicate, appendTimeMs };
+    if (!isDuplicate || replicasBeyondQuorum(context, topic, wanted) === 0) {
+      done(stored);
+      return;
+    }
+    void checkDuplicate(context, { topic, partition }, { baseOffset, acks: wanted }).then(
+      (shortage) => done(shortage === null ? stored : { type: 'Failed', error: shortage }),
+    );
+  });
 }
 
 /** For a batch that was appended, and not acknowledged within its timeout. */
 export function timeoutError(
-  { parts }: ServerContext,
+  { segments }: Context,
   name: PartitionName,
   timeoutMs: number,
 ): WalrusError {
   const message = `${name.topic}/${name.partition} took longer than ${timeoutMs} ms`;
-  return outcomeUnknown(parts.segments.obstacleOf(name) ?? new WalrusError('TIMED_OUT', message));
+  return outcomeUnknown(segments.obstacleOf(name) ?? new WalrusError('TIMED_OUT', message));
 }
 
 /** For batches whose transaction needed a barrier that has failed. */

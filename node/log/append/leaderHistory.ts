@@ -9,6 +9,8 @@ import type { Availability, SegmentRecord } from '../../state/types.ts';
 import { advertisedLeaderOf } from '../advertisedLeader.ts';
 import type { PartitionName } from '../router.ts';
 
+type Context = ServerContext<'metadata' | 'session'>;
+
 /** Nodes learn of a new leader within this time of each other: a few heartbeats. */
 export const DISAGREEMENT_MS_MAX = 1000;
 /** Twice the clients' default `metadata.max.age.ms`: by then, all have seen a change. */
@@ -27,7 +29,7 @@ export interface Tenure {
 }
 
 export class LeaderHistory {
-  readonly #context: ServerContext;
+  readonly #context: Context;
   readonly #startMs: number;
   /** By topic and partition, until the topic is deleted. */
   readonly #tenures = new Map<string, Map<number, Tenure>>();
@@ -35,11 +37,11 @@ export class LeaderHistory {
   /** The segments whose leader may change with the locks of a queue. */
   readonly #watched = new Set<SegmentId>();
 
-  constructor(context: ServerContext) {
+  constructor(context: Context) {
     this.#context = context;
     this.#startMs = context.clock.monotonicMs();
-    context.parts.metadata.onApplied((change) => this.#onApplied(change));
-    context.parts.session.onLiveness(() => this.#observeAll());
+    context.metadata.onApplied((change) => this.#onApplied(change));
+    context.session.onLiveness(() => this.#observeAll());
     this.#observeAll();
   }
 
@@ -54,7 +56,7 @@ export class LeaderHistory {
   }
 
   #onApplied({ isRestored, isConfigChanged, topics, segments }: MetadataChange): void {
-    const metadata = this.#context.parts.metadata.state;
+    const metadata = this.#context.metadata.state;
     for (const name of isRestored ? this.#tenures.keys() : topics) {
       if (!metadata.topics.has(name)) this.#tenures.delete(name);
     }
@@ -66,7 +68,7 @@ export class LeaderHistory {
   }
 
   #observeAll(): void {
-    const { unsealedByLeader, segments, availability } = this.#context.parts.metadata.state;
+    const { unsealedByLeader, segments, availability } = this.#context.metadata.state;
     this.#availability = availability;
     for (const ids of unsealedByLeader.values()) {
       for (const id of ids) this.#observe(segments.get(id));
@@ -78,18 +80,18 @@ export class LeaderHistory {
     leader: NodeId | null,
     last: Tenure | undefined,
   ): boolean {
-    const { clock, parts } = this.#context;
-    if (!parts.metadata.state.shares.isConsumed(segment)) return false;
+    const { clock, metadata, session } = this.#context;
+    if (!metadata.state.shares.isConsumed(segment)) return false;
     const isRecent =
       last?.leader !== leader || clock.monotonicMs() - last.sinceMs < LATE_LOCK_MS_MAX;
-    return isRecent || leader !== findDesignatedLeader(segment, parts.session.statusOf);
+    return isRecent || leader !== findDesignatedLeader(segment, session.statusOf);
   }
 
   #observe(segment: SegmentRecord | undefined): void {
     if (segment === undefined || !isUnsealed(segment)) return;
     const tenures = innerMap(this.#tenures, segment.topic);
     const last = tenures.get(segment.partition);
-    const leader = advertisedLeaderOf(segment, this.#context.parts);
+    const leader = advertisedLeaderOf(segment, this.#context);
     if (this.#dependsOnLocks(segment, leader, last)) this.#watched.add(segment.segmentId);
     if (last?.leader !== leader)
       tenures.set(segment.partition, this.#beginTenure(segment, leader, last));

@@ -7,6 +7,8 @@ import { decodeSnapshot } from '../../replication/producerSnapshot.ts';
 import type { ServerContext } from '../../server/serverContext.ts';
 import type { PartitionName, Router } from '../router.ts';
 
+type Context = ServerContext<'host' | 'rpc' | 'segments'>;
+
 const REQUEST_TIMEOUT_MS = 2000;
 
 export interface ActiveProducer extends ProducerEntry {
@@ -16,8 +18,8 @@ export interface ActiveProducer extends ProducerEntry {
 }
 
 /** Registers the handler for other nodes. */
-export function serveLeaderProducers(context: ServerContext): void {
-  context.parts.rpc.handle(LEADER_PRODUCERS, ({ segmentId }) => snapshotHere(context, segmentId));
+export function serveLeaderProducers(context: Context): void {
+  context.rpc.handle(LEADER_PRODUCERS, ({ segmentId }) => snapshotHere(context, segmentId));
 }
 
 /**
@@ -25,7 +27,7 @@ export function serveLeaderProducers(context: ServerContext): void {
  * @throws {WalrusError} Those of Router.findPartition; NOT_LEADER or TIMED_OUT between leaders.
  */
 export async function leaderProducers(
-  { context, router }: { readonly context: ServerContext; readonly router: Router },
+  { context, router }: { readonly context: Context; readonly router: Router },
   name: PartitionName,
 ): Promise<ActiveProducer[]> {
   await router.findPartition(name);
@@ -33,12 +35,7 @@ export async function leaderProducers(
   if (leadership === undefined) throw leaderChanging();
   const { segmentId } = leadership.segment;
   const { snapshot } = await (leadership.type === 'There'
-    ? context.parts.rpc.call(
-        leadership.address,
-        LEADER_PRODUCERS,
-        { segmentId },
-        REQUEST_TIMEOUT_MS,
-      )
+    ? context.rpc.call(leadership.address, LEADER_PRODUCERS, { segmentId }, REQUEST_TIMEOUT_MS)
     : snapshotHere(context, segmentId));
   const { table, transactions } = decodeSnapshot(snapshot);
   const starts = new Map(transactions.open.map((each) => [each.producerId, each.firstOffset]));
@@ -51,7 +48,7 @@ export async function leaderProducers(
 }
 
 async function snapshotHere(
-  { parts: { segments, host } }: ServerContext,
+  { segments, host }: Context,
   segmentId: SegmentId,
 ): Promise<{ snapshot: Uint8Array }> {
   const leader = segments.leaders().find(({ segment }) => segment.segmentId === segmentId);

@@ -17,6 +17,10 @@ import type { OnVerdict } from './leaderAppend.ts';
 import type { LeaderLink } from './leaderLink.ts';
 import type { QueuedBatch } from './queuedBatch.ts';
 
+type Context = ServerContext<
+  'background' | 'markers' | 'metadata' | 'rpc' | 'segments' | 'session'
+>;
+
 /** What the link needs of its queue. */
 export interface WaitingBatches {
   readonly waiting: readonly QueuedBatch[];
@@ -25,14 +29,14 @@ export interface WaitingBatches {
 
 export class LocalLink implements LeaderLink {
   readonly graceMs = 0;
-  readonly #context: ServerContext;
+  readonly #context: Context;
   readonly #segment: SegmentRecord;
   readonly #queue: WaitingBatches;
   /** What `send` tells the next batch, instead of appending it. */
   #rejection: WalrusError | null = null;
   #isRefreshing = false;
 
-  constructor(context: ServerContext, segment: SegmentRecord, queue: WaitingBatches) {
+  constructor(context: Context, segment: SegmentRecord, queue: WaitingBatches) {
     this.#context = context;
     this.#segment = segment;
     this.#queue = queue;
@@ -62,7 +66,7 @@ export class LocalLink implements LeaderLink {
     const waiting = [...this.#queue.waiting];
     this.#isRefreshing = true;
     try {
-      await this.#context.parts.metadata.barrier();
+      await this.#context.metadata.barrier();
       for (const batch of waiting) batch.isFresh = true;
     } catch (error) {
       if (!isWalrusError(error)) throw error;

@@ -21,6 +21,19 @@ import type { QueuedBatch } from './queuedBatch.ts';
 import { RunSender } from './runSender.ts';
 import { STALL_MS_MAX, isOffline, notServed, offlineError, releasedError } from './stall.ts';
 
+type Context = ServerContext<
+  | 'background'
+  | 'health'
+  | 'identity'
+  | 'markers'
+  | 'metadata'
+  | 'rpc'
+  | 'segments'
+  | 'session'
+  | 'starvation'
+  | 'storage'
+>;
+
 /** How long the verdicts of a replaced leader are awaited if it is probably dead... */
 const LATE_VERDICT_MS = 100;
 /** ...and if it has closed its segment itself, but is gone or the batches can safely be retried. */
@@ -30,7 +43,7 @@ const HANDED_OVER_VERDICT_MS = 1500;
 const FLOWING_MS = 100;
 
 export interface QueueServices {
-  readonly context: ServerContext;
+  readonly context: Context;
   readonly router: Router;
   readonly nextRun: () => number;
 }
@@ -96,8 +109,8 @@ export class PartitionQueue {
     const { router, context } = this.#services;
     const segment = unsealedSegment(router.metadata, this.#name.topic, this.#name.partition);
     if (segment === undefined) return null;
-    const offline = whyOffline(segment, context.parts);
-    const noQuorum = whyNoQuorum(segment, context.parts);
+    const offline = whyOffline(segment, context);
+    const noQuorum = whyNoQuorum(segment, context);
     this.#noQuorumMs = noQuorum === null ? null : (this.#noQuorumMs ?? nowMs);
     if (offline !== null) return offlineError(this.#name, offline);
     // A rollover to other nodes may be on its way.
@@ -163,7 +176,7 @@ export class PartitionQueue {
   /** The run to the open segment; null while there can be none. */
   #currentRun(): RunSender | null {
     // O1: until then, the next process would have the same boot epoch, and get this one's verdicts.
-    if (!this.#services.context.parts.storage.isRegistered) return null;
+    if (!this.#services.context.storage.isRegistered) return null;
     const leadership = this.#services.router.leadership(this.#name);
     if (leadership?.segment.topicId !== this.topicId || leadership.type === 'Nobody') return null;
     return this.#runTo(leadership);
@@ -182,7 +195,7 @@ export class PartitionQueue {
   /** @param failed - The previous run, if the same segment has cut it off. */
   #begin(leadership: Leadership, failed: RunSender | null): RunSender {
     const { context, nextRun } = this.#services;
-    const { identity, starvation } = context.parts;
+    const { identity, starvation } = context;
     this.#hasBackedOff = false;
     this.#replacedMs = null;
     this.#run = new RunSender({
@@ -191,7 +204,7 @@ export class PartitionQueue {
       link:
         failed?.link ??
         (leadership.type === 'There'
-          ? new RemoteLink(context.parts, leadership.address)
+          ? new RemoteLink(context, leadership.address)
           : new LocalLink(context, leadership.segment, this)),
       segment: leadership.segment,
       sender: identity,
@@ -215,7 +228,7 @@ export class PartitionQueue {
   /** Handles timeouts and retries. Called regularly until the queue is idle. */
   tick(nowMs: number): void {
     const { context } = this.#services;
-    this.#run?.tick(nowMs, context.parts.session.aliveNodeIds);
+    this.#run?.tick(nowMs, context.session.aliveNodeIds);
     if (this.#run?.isUndecided === true) this.#watchSeal(this.#run, nowMs);
     const outage = this.#outage(nowMs);
     // The old leader's verdicts would come too late: responses behind them are waiting.
@@ -226,7 +239,7 @@ export class PartitionQueue {
     // Without its lease, this node would only reject them again.
     this.#hasBackedOff =
       this.#run?.isCutOff === true &&
-      (this.#run.link instanceof RemoteLink || context.parts.session.isFresh);
+      (this.#run.link instanceof RemoteLink || context.session.isFresh);
     this.advance();
   }
 
@@ -247,7 +260,7 @@ export class PartitionQueue {
   #canRespond({ segment: { leader, leaderBootEpoch } }: RunSender): boolean {
     const { router, context } = this.#services;
     const isSameBoot = router.metadata.disks.get(leader.diskId)?.bootEpoch === leaderBootEpoch;
-    return isSameBoot && isAwaited(leader.nodeId, context.parts);
+    return isSameBoot && isAwaited(leader.nodeId, context);
   }
 
   /** An idempotent producer's later batches expire with its first: they would leave a gap. */
@@ -276,11 +289,11 @@ export class PartitionQueue {
   /** A slow handover is not a stall. Only an isolated node or a persistent error is reported. */
   #isStalled(nowMs: number): boolean {
     if (this.#run?.isUndecided === true || nowMs - this.#progressMs < STALL_MS_MAX) return false;
-    return !this.#services.context.parts.session.isFresh || isLasting(this.#whyWaiting());
+    return !this.#services.context.session.isFresh || isLasting(this.#whyWaiting());
   }
 
   #whyWaiting(): WalrusError {
-    const obstacle = this.#services.context.parts.segments.obstacleOf(this.#name);
+    const obstacle = this.#services.context.segments.obstacleOf(this.#name);
     if (obstacle !== null) return lastingFailure(this.#failure, notServed(this.#name, obstacle));
     if (this.#run?.isUndecided !== true) return this.#failure ?? notServed(this.#name, null);
     const { topic, partition } = this.#name;

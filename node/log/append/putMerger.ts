@@ -32,7 +32,7 @@ export class PutMerger {
 
   constructor(services: PutServices) {
     this.#services = services;
-    services.context.parts.metadata.onApplied((change) => this.#onApplied(change));
+    services.context.metadata.onApplied((change) => this.#onApplied(change));
   }
 
   /** Where PUTs of an existing topic go. The caller keeps it until `isGone`. */
@@ -59,7 +59,7 @@ export class PutMerger {
 
   #onApplied(change: MetadataChange): void {
     if (this.#topics.size === 0) return;
-    const metadata = this.#services.context.parts.metadata.state;
+    const metadata = this.#services.context.metadata.state;
     const touched = change.isRestored ? [...this.#topics.keys()] : change.topics;
     for (const name of touched) {
       const puts = this.#topics.get(name);

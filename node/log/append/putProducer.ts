@@ -36,7 +36,7 @@ export interface PutGroup {
 }
 
 export interface PutServices {
-  readonly context: ServerContext;
+  readonly context: ServerContext<'metadata' | 'session'>;
   readonly router: Router;
   readonly producerIds: ProducerIds;
   readonly queues: AppendQueues;
@@ -77,7 +77,7 @@ export class PutProducer {
    */
   #explained(error: WalrusError): WalrusError {
     const isExplained = !error.retriable || isLasting(error);
-    if (isExplained || this.#services.context.parts.session.isFresh) return error;
+    if (isExplained || this.#services.context.session.isFresh) return error;
     const why =
       'this node knows no metadata leader, perhaps because too few nodes are up for a quorum';
     const { code, message, details } = error;

@@ -13,16 +13,18 @@ import { topicNotFound } from '../router.ts';
 import type { PartitionName } from '../router.ts';
 import { codecOf, storedFormOf } from './topicPolicy.ts';
 
+type Context = ServerContext<'metadata'>;
+
 /** The batches to store, or why none of them is. */
 type Conformed = readonly Uint8Array[] | WalrusError;
 
 export class Recompression {
-  readonly #context: ServerContext;
+  readonly #context: Context;
   /** By partition: resolves once its latest batches have been passed on. */
   readonly #tails = new Map<string, Promise<void>>();
   #stopError: WalrusError | null = null;
 
-  constructor(context: ServerContext) {
+  constructor(context: Context) {
     this.#context = context;
   }
 
@@ -76,7 +78,7 @@ export class Recompression {
   }
 
   #topicIdOf({ topic }: PartitionName): number | undefined {
-    return this.#context.parts.metadata.state.topics.get(topic)?.topicId;
+    return this.#context.metadata.state.topics.get(topic)?.topicId;
   }
 }
 

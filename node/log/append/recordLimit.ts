@@ -17,13 +17,13 @@ export function frameLimitFor(limits: ServerLimits, maxRecordBytes = 0): number 
 }
 
 /** The highest limit of all topics: a frame's length is read before its topic is known. */
-export function raisedFrameLimit({ limits, parts }: ServerContext): number {
-  const metadata = parts.metadata.state;
+export function raisedFrameLimit(context: ServerContext<'metadata'>): number {
+  const metadata = context.metadata.state;
   let largestBytes = 0;
   for (const topic of metadata.topics.keys()) {
     largestBytes = Math.max(largestBytes, topicConfigsOf(metadata, topic).maxRecordBytes ?? 0);
   }
-  return frameLimitFor(limits, largestBytes);
+  return frameLimitFor(context.limits, largestBytes);
 }
 
 export function recordTooLarge(

@@ -20,6 +20,10 @@ import {
 import type { OnVerdict } from './leaderAppend.ts';
 import { STALL_MS_MAX, notServed } from './stall.ts';
 
+type Context = ServerContext<
+  'background' | 'markers' | 'metadata' | 'rpc' | 'segments' | 'session'
+>;
+
 interface Slot {
   /** The request until its turn comes. */
   held: OrderedAppend | null;
@@ -34,7 +38,7 @@ interface Slot {
 export class RunReceiver {
   /** What all requests of the run have in common. */
   readonly id: Pick<OrderedAppend, 'sender' | 'run' | 'segmentId' | 'topic' | 'partition'>;
-  readonly #context: ServerContext;
+  readonly #context: Context;
   /** By index. The sender's window bounds them. */
   readonly #slots = new Map<number, Slot>();
   #settledBelow = 0;
@@ -43,7 +47,7 @@ export class RunReceiver {
   #cutOff: BatchVerdict | null = null;
   #isRefreshing = false;
 
-  constructor(context: ServerContext, { sender, run, segmentId, topic, partition }: OrderedAppend) {
+  constructor(context: Context, { sender, run, segmentId, topic, partition }: OrderedAppend) {
     this.#context = context;
     this.id = { sender, run, segmentId, topic, partition };
   }
@@ -91,10 +95,10 @@ export class RunReceiver {
     this.appendReady();
     if (slot.held === null) return;
     slot.held = { ...request, batch: request.batch.slice() };
-    const { clock, parts } = this.#context;
+    const { clock, segments } = this.#context;
     const holdMs = Math.min(request.holdMs ?? request.timeoutMs, STALL_MS_MAX);
     slot.timer = clock.setTimer(holdMs, () => {
-      this.cutOff(notServed(this.id, parts.segments.obstacleOf(this.id)));
+      this.cutOff(notServed(this.id, segments.obstacleOf(this.id)));
     });
   }
 
@@ -121,7 +125,7 @@ export class RunReceiver {
     const waiting = [...this.#slots.values()].filter(({ held }) => held !== null);
     this.#isRefreshing = true;
     try {
-      await this.#context.parts.metadata.barrier();
+      await this.#context.metadata.barrier();
       for (const slot of waiting) slot.isFresh = true;
     } catch (error) {
       if (!isWalrusError(error)) throw error;

@@ -25,12 +25,14 @@ import { checkRecordRules } from './recordRules.ts';
 import type { RecordRule } from './recordRules.ts';
 import { checkMirroredBatch } from '../../../protocol/mirroredBatch.ts';
 
-function policyOf({ parts }: ServerContext, topic: string): StoredConfigs {
-  return topicConfigsOf(parts.metadata.state, topic);
+type Context = ServerContext<'metadata'>;
+
+function policyOf({ metadata }: Context, topic: string): StoredConfigs {
+  return topicConfigsOf(metadata.state, topic);
 }
 
 /** The largest batch that a Kafka client may send to a topic. */
-export function batchLimitOf(context: ServerContext, topic: string): number {
+export function batchLimitOf(context: Context, topic: string): number {
   const { maxRecordBytes = 0, 'max.message.bytes': config } = policyOf(context, topic);
   if (config !== undefined) return maxRecordBytes;
   // The alias limits records, so a batch of many small ones may exceed it.
@@ -56,7 +58,7 @@ export interface Destination {
  * @throws {WalrusError} if the topic rejects any of them.
  */
 export function admitBatches(
-  context: ServerContext,
+  context: Context,
   destination: Destination,
   batches: Uint8Array,
   transactionalProducerId?: number,
@@ -84,7 +86,7 @@ export function admitBatches(
 }
 
 /** The same for a mirror's batches, to which no config applies. */
-export function admitMirrored(context: ServerContext, batches: Uint8Array): Uint8Array[] {
+export function admitMirrored(context: Context, batches: Uint8Array): Uint8Array[] {
   const found = soundBatches(batches);
   for (const batch of found) {
     checkWithinMemory(context, batch, (maxBytes) => checkMirroredBatch(batch, maxBytes));
@@ -105,7 +107,7 @@ function soundBatches(batches: Uint8Array): Uint8Array[] {
 
 /** Checks a batch on a node whose memory limit may not allow the largest batches. */
 function checkWithinMemory<Facts>(
-  { limits }: ServerContext,
+  { limits }: Context,
   batch: Uint8Array,
   check: (maxBytes?: number) => Facts,
 ): Facts {
@@ -123,14 +125,14 @@ function checkWithinMemory<Facts>(
   );
 }
 
-function keyRule(context: ServerContext, topic: string): RecordRule | null {
+function keyRule(context: Context, topic: string): RecordRule | null {
   if (!isCompacted(policyOf(context, topic))) return null;
   return { isBrokenBy: ({ keyLength }) => keyLength < 0, errorFor: () => keyMissing(topic) };
 }
 
 /** A cancellation frees space, so it is always accepted. */
-function waitingRule({ parts }: ServerContext, topic: string): RecordRule | null {
-  const why = whyNoMoreJobs(parts.metadata.state, topic);
+function waitingRule({ metadata }: Context, topic: string): RecordRule | null {
+  const why = whyNoMoreJobs(metadata.state, topic);
   if (why === null) return null;
   return {
     isBrokenBy: ({ keyLength, valueLength }) => valueLength >= 0 || keyLength < 0,
@@ -141,9 +143,9 @@ function waitingRule({ parts }: ServerContext, topic: string): RecordRule | null
 /**
  * Q8: clients hash keys differently, and a cancellation in another partition would miss its job.
  */
-function partitionRule({ parts }: ServerContext, destination: Destination): RecordRule | null {
+function partitionRule({ metadata }: Context, destination: Destination): RecordRule | null {
   const { topic, partition, isDeadLetter } = destination;
-  const { state } = parts.metadata;
+  const { state } = metadata;
   const group = findPartitionedSchedule(state, topic);
   if (group === undefined || isDeadLetter === true) return null;
   const count = state.topics.get(topic)?.partitions.length ?? 1;
@@ -158,7 +160,7 @@ function partitionRule({ parts }: ServerContext, destination: Destination): Reco
 }
 
 function sizeRule(
-  context: ServerContext,
+  context: Context,
   topic: string,
   { batch, largestBytes }: { readonly batch: Uint8Array; readonly largestBytes: number },
 ): RecordRule | null {
@@ -183,11 +185,7 @@ function sizeRule(
   };
 }
 
-function timestampRule(
-  context: ServerContext,
-  topic: string,
-  batch: Uint8Array,
-): RecordRule | null {
+function timestampRule(context: Context, topic: string, batch: Uint8Array): RecordRule | null {
   const {
     'message.timestamp.type': type,
     'message.timestamp.before.max.ms': beforeMs,
@@ -209,7 +207,7 @@ function timestampRule(
 }
 
 /** The codec in which a topic stores its batches; null for the producer's. */
-export function codecOf(context: ServerContext, topic: string): Compression | null {
+export function codecOf(context: Context, topic: string): Compression | null {
   const { 'compression.type': type = 'producer' } = policyOf(context, topic);
   if (type === 'producer') return null;
   return type === 'uncompressed' ? 'none' : (type as Compression);
@@ -217,7 +215,7 @@ export function codecOf(context: ServerContext, topic: string): Compression | nu
 
 /** What to store of a batch that has been converted to its topic's codec. */
 export function storedFormOf(
-  context: ServerContext,
+  context: Context,
   topic: string,
   { batch, converted }: Readonly<Record<'batch' | 'converted', Uint8Array>>,
 ): Uint8Array | WalrusError {
@@ -233,7 +231,7 @@ export function storedFormOf(
  * Runs on the leader just before the append, and may change the batch in place.
  * @returns the log append time, or -1 if the topic keeps the producer's timestamps.
  */
-export function stampBatch(context: ServerContext, topic: string, batch: Uint8Array): number {
+export function stampBatch(context: Context, topic: string, batch: Uint8Array): number {
   if (policyOf(context, topic)['message.timestamp.type'] !== 'LogAppendTime') return -1;
   const nowMs = Math.floor(context.clock.wallMs());
   setLogAppendTime(batch, nowMs);

@@ -57,7 +57,7 @@ export async function dropUncommitted(
       results[at] = { ...result, batches: NO_BATCHES, nextOffset: wanted.offset };
     else if (someBatch(result.batches, isOfTransaction)) {
       const read = { bytes: result.batches, nextOffset: result.nextOffset };
-      const lookup = context.parts.outcomes
+      const lookup = context.outcomes
         .committedOf(wanted, read, wanted.end?.stableOffset)
         .then((kept) => {
           isHeldBack ||= kept !== read;

@@ -168,7 +168,7 @@ export class FetchForwarder {
     limits: SplitFetch['limits'],
     results: FetchResult[],
   ): Promise<void> {
-    const { rpc } = this.#services.context.parts;
+    const { rpc } = this.#services.context;
     const partitions = group.map(({ wanted }) => wanted);
     const wantedBytes = partitions.reduce((sum, { maxBytes = Infinity }) => sum + maxBytes, 0);
     const maxBytes = Math.min(limits.maxBytes, wantedBytes);

@@ -8,6 +8,23 @@ import type { LogProgress } from './progress.ts';
 import type { Holder, Router } from '../router.ts';
 import type { ServerContext } from '../../server/serverContext.ts';
 
+type Context = ServerContext<
+  | 'bounds'
+  | 'drain'
+  | 'health'
+  | 'host'
+  | 'identity'
+  | 'metadata'
+  | 'outcomes'
+  | 'remote'
+  | 'rpc'
+  | 'segments'
+  | 'self'
+  | 'session'
+  | 'starvation'
+  | 'storage'
+>;
+
 export const NO_BATCHES = new Uint8Array(0);
 
 /** A partition with a limit of its own, which a Kafka client may set. */
@@ -40,7 +57,7 @@ export interface FetchSpec extends FetchRequest {
 }
 
 export interface FetchServices {
-  readonly context: ServerContext;
+  readonly context: Context;
   readonly router: Router;
   readonly reader: LogReader;
   readonly progress: LogProgress;

@@ -35,7 +35,7 @@ export class Fetcher {
   readonly #steps: FetchSteps;
 
   constructor(services: FetchServices) {
-    const { clock, buffers, parts } = services.context;
+    const { clock, buffers, rpc } = services.context;
     const local = new LocalFetcher(services);
     this.#services = services;
     this.#steps = {
@@ -50,7 +50,7 @@ export class Fetcher {
       const loop = new FetchLoop(this.#steps, { ...request, isCommitted: true }, reservation);
       return loop.run().finally(() => reservation.buffers.release());
     });
-    parts.rpc.handle(PEER_FETCH, async (request) => {
+    rpc.handle(PEER_FETCH, async (request) => {
       const reservation = privateReservation(buffers, NODE_BYTES_MAX);
       return { results: await new FetchLoop(this.#steps, request, reservation, true).run() };
     });
@@ -119,7 +119,7 @@ export class Fetcher {
     const { router, context } = this.#services;
     const open = unsealedSegment(router.metadata, topic, partition);
     if (open === undefined || offset < open.baseOffset) return false;
-    return !isMember(open, context.parts.self.diskId);
+    return !isMember(open, context.self.diskId);
   }
 }
 

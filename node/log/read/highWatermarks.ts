@@ -19,6 +19,8 @@ import type { ServerContext } from '../../server/serverContext.ts';
 import type { PartitionName, Router } from '../router.ts';
 import { SharedConfirmations } from './sharedConfirmations.ts';
 
+type Context = ServerContext<'host' | 'rpc' | 'segments' | 'starvation'>;
+
 /** The longest wait for a leader. Every client waits longer for its response. */
 const LEADER_WAIT_MS = 1500;
 /** The wait for a leader that has just failed to respond, so that other partitions keep flowing. */
@@ -30,8 +32,8 @@ export const OFFLINE_AFTER_MS = 30_000;
 const RETRY_BACKOFF = new Backoff({ minMs: 2, maxMs: 100 });
 
 /** On starved nodes a rollover takes seconds, and kafkajs rejoins its group after any error. */
-export function leaderWaitMs({ parts }: ServerContext): number {
-  return LEADER_WAIT_MS + parts.starvation.graceMs;
+export function leaderWaitMs({ starvation }: Context): number {
+  return LEADER_WAIT_MS + starvation.graceMs;
 }
 
 export interface PartitionEnd {
@@ -62,19 +64,19 @@ interface Attempt {
 }
 
 export class HighWatermarks {
-  readonly #context: ServerContext;
+  readonly #context: Context;
   readonly #router: Router;
   readonly #confirmations: SharedConfirmations<SegmentRecord, LeaderEnd>;
   readonly #highest = new WeakMap<PartitionRecord, Offset>();
   readonly #outages = new WeakMap<PartitionRecord, Outage>();
 
-  constructor(context: ServerContext, router: Router) {
+  constructor(context: Context, router: Router) {
     this.#context = context;
     this.#router = router;
     this.#confirmations = new SharedConfirmations(context.clock, (address, segments, timeoutMs) =>
       this.#request(address, segments, timeoutMs),
     );
-    context.parts.rpc.handle(STABLE_ENDS, ({ segmentIds }) => ({
+    context.rpc.handle(STABLE_ENDS, ({ segmentIds }) => ({
       ends: segmentIds.map((id) => this.#endOf(router.metadata.segments.get(id))),
     }));
   }
@@ -90,7 +92,7 @@ export class HighWatermarks {
     const record = this.#recordOf(name);
     const segment = this.#lastSegment(name);
     if (record === undefined || segment === undefined) return offset(0);
-    const local = this.#context.parts.host.highWatermark(segment);
+    const local = this.#context.host.highWatermark(segment);
     return offset(Math.max(local, record.logStartOffset, this.#highest.get(record) ?? 0));
   }
 
@@ -140,7 +142,7 @@ export class HighWatermarks {
   #confirmHere(name: PartitionName, sinceMs: number): PartitionEnd | null {
     const segment = this.#lastSegment(name);
     if (segment === undefined) return null;
-    return this.#context.parts.host.noticedEnd(segment.segmentId, sinceMs) ?? this.asLeader(name);
+    return this.#context.host.noticedEnd(segment.segmentId, sinceMs) ?? this.asLeader(name);
   }
 
   #isPending({ name, end }: Query): boolean {
@@ -196,7 +198,7 @@ export class HighWatermarks {
     segments: readonly SegmentRecord[],
     timeoutMs: number,
   ): Promise<readonly (LeaderEnd | undefined)[]> {
-    const { rpc } = this.#context.parts;
+    const { rpc } = this.#context;
     try {
       const segmentIds = segments.map(({ segmentId }) => segmentId);
       return (await rpc.call(address, STABLE_ENDS, { segmentIds }, timeoutMs)).ends;
@@ -210,7 +212,7 @@ export class HighWatermarks {
     if (segment === undefined) return undefined;
     if (segment.state === 'SEALED' || isNeverLed(segment)) return this.#finalEndOf(segment);
     if (segment.state !== 'OPEN' || !this.#router.isMine(segment)) return undefined;
-    const { host, segments } = this.#context.parts;
+    const { host, segments } = this.#context;
     const { segmentId, baseOffset } = segment;
     const highWatermark = host.highWatermark(segment);
     const stableOffset = this.#stableOffset(segment, highWatermark);
@@ -233,7 +235,7 @@ export class HighWatermarks {
 
   /** @returns null if only the segment's leader could tell, and it has not begun, or has ended. */
   #stableOffset(segment: SegmentRecord, highWatermark: Offset): Offset | null {
-    const leader = this.#context.parts.segments.leaderOf(segment.segmentId);
+    const leader = this.#context.segments.leaderOf(segment.segmentId);
     if (leader === undefined || segment.state !== 'OPEN') {
       return this.#router.metadata.transactions.inPartition(segment).length === 0
         ? highWatermark

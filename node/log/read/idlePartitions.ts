@@ -53,7 +53,7 @@ export class IdlePartitions<Item> implements WakeUp {
   /** @returns false unless a local replica ends at the offset, and so will see more. */
   add({ topic, partition, offset }: FetchPartition, item: Item): boolean {
     const { context, router, progress } = this.#services;
-    const { host, self } = context.parts;
+    const { host, self } = context;
     const segment = unsealedSegment(router.metadata, topic, partition);
     if (segment?.state !== 'OPEN' || !isMember(segment, self.diskId)) return false;
     if (host.highWatermark(segment) !== offset) return false;

@@ -92,7 +92,7 @@ export class LocalFetcher {
     buffers: ResponseBuffers | null,
     isLoading: boolean,
   ): PartitionRead {
-    const { deviceReads } = this.#services.context.parts.host;
+    const { deviceReads } = this.#services.context.host;
     try {
       const read = deviceReads.attempt(() => this.#read(wanted, maxBytes, buffers), isLoading);
       return read instanceof Loading ? { ...this.#unread(wanted), loaded: read.done } : read;
@@ -144,7 +144,7 @@ export class LocalFetcher {
     buffers: ResponseBuffers | null,
   ): PartitionRead {
     const { context, progress } = this.#services;
-    const found = context.parts.remote.reader.peek(wanted, at, maxBytes, buffers ?? undefined);
+    const found = context.remote.reader.peek(wanted, at, maxBytes, buffers ?? undefined);
     if (isFound(found))
       return { ...this.result(wanted, found.nextOffset, found.bytes), isCutShort: true };
     if (found instanceof WalrusError) return found;

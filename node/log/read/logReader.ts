@@ -28,6 +28,10 @@ import type { ServerContext } from '../../server/serverContext.ts';
 import { lowestValidOffset } from '../../state/gaps.ts';
 import { LostReads } from './lostReads.ts';
 
+type Context = ServerContext<
+  'host' | 'metadata' | 'remote' | 'rpc' | 'segments' | 'self' | 'session' | 'starvation'
+>;
+
 /** How long another node may take to read. */
 const READ_TIMEOUT_MS = 3000;
 
@@ -66,10 +70,10 @@ export function partitionNotFound({ topic, partition }: PartitionName): WalrusEr
 export class LogReader {
   readonly watermarks: HighWatermarks;
   readonly losses: LostReads;
-  readonly #context: ServerContext;
+  readonly #context: Context;
   readonly #router: Router;
 
-  constructor(context: ServerContext, router: Router) {
+  constructor(context: Context, router: Router) {
     this.#context = context;
     this.#router = router;
     this.losses = new LostReads(context);
@@ -110,7 +114,7 @@ export class LogReader {
   /** Whether the object store has a segment, and no other node can be expected to serve it. */
   #isOnlyInStore(record: PartitionRecord, segment: SegmentRecord): boolean {
     if (!isUploaded(record, segment)) return false;
-    const { self, session } = this.#context.parts;
+    const { self, session } = this.#context;
     const damaged = session.damagedNodes(segment.segmentId);
     const serves = (place: ReplicaPlace): boolean =>
       place.diskId !== self.diskId &&
@@ -123,11 +127,11 @@ export class LogReader {
 
   /** As `readHere`, but waits for a cold disk without blocking the node. */
   readHereAside(name: PartitionName, from: Offset, maxBytes: number): Promise<LocalRead> {
-    return this.#context.parts.host.deviceReads.run(() => this.readHere(name, from, maxBytes));
+    return this.#context.host.deviceReads.run(() => this.readHere(name, from, maxBytes));
   }
 
   #readSegment(segment: SegmentRecord, from: Offset, range: ReadRange): LocalRead {
-    const { host, self } = this.#context.parts;
+    const { host, self } = this.#context;
     if (!isMember(segment, self.diskId)) return { type: 'Elsewhere', segment };
     if (host.replica(segment.segmentId) === undefined) {
       // A member gets its replica of a new segment with the leader's first message.
@@ -176,7 +180,7 @@ export class LogReader {
         : await this.readElsewhere(present, from, maxBytes);
     }
     if (this.#isInStore(segment, from))
-      return await this.#context.parts.remote.reader.read(segment, from, maxBytes);
+      return await this.#context.remote.reader.read(segment, from, maxBytes);
     const what = `segment ${segmentId} from offset ${from}`;
     throw (
       this.losses.errorAt(segment, from) ??
@@ -196,7 +200,7 @@ export class LogReader {
     request: Parameters<(typeof READ_SEGMENT)['writeRequest']>[1],
   ): Promise<ReadResult | null> {
     try {
-      const { rpc } = this.#context.parts;
+      const { rpc } = this.#context;
       const { batches, nextOffset } = await rpc.call(
         address,
         READ_SEGMENT,

@@ -15,6 +15,8 @@ import { isUploaded } from '../../state/tiering/remoteLog.ts';
 import type { PartitionRecord, SegmentRecord } from '../../state/types.ts';
 import type { PartitionName } from '../router.ts';
 
+type Context = ServerContext<'metadata' | 'remote' | 'rpc'>;
+
 /** How often the disks are asked about a segment that is being read. */
 const CHECK_INTERVAL_MS = 5000;
 /** How many segments are examined for the marker of a transaction. */
@@ -28,14 +30,14 @@ interface Verdict {
 }
 
 export class LostReads {
-  readonly #context: ServerContext;
+  readonly #context: Context;
   /**
    * A change of a sealed segment replaces its record, and so drops the verdict. An unsealed one
    * changes with each attempt to recover it, so its partition keeps the verdict.
    */
   readonly #verdicts = new WeakMap<SegmentRecord | PartitionRecord, Verdict>();
 
-  constructor(context: ServerContext) {
+  constructor(context: Context) {
     this.#context = context;
   }
 
@@ -57,7 +59,7 @@ export class LostReads {
 
   /** The same for a committed read that cannot find the marker of a finished transaction. */
   errorAfter(name: PartitionName, from: Offset): WalrusError | null {
-    const metadata = this.#context.parts.metadata.state;
+    const metadata = this.#context.metadata.state;
     let segment = segmentContaining(metadata, name, from);
     for (let count = 0; segment !== undefined && count < FOLLOWED_COUNT_MAX; count += 1) {
       const error = this.errorAt(segment, Infinity);
@@ -69,12 +71,12 @@ export class LostReads {
 
   #keyOf(segment: SegmentRecord): SegmentRecord | PartitionRecord {
     if (segment.state === 'SEALED') return segment;
-    const metadata = this.#context.parts.metadata.state;
+    const metadata = this.#context.metadata.state;
     return partitionRecord(metadata, segment.topic, segment.partition) ?? segment;
   }
 
   #isAtRisk(segment: SegmentRecord): boolean {
-    const metadata = this.#context.parts.metadata.state;
+    const metadata = this.#context.metadata.state;
     if (metadata.awaitedNodes.size > 0) return false;
     if (segment.state !== 'SEALED') return isUnrecoverable(metadata, segment);
     const record = partitionRecord(metadata, segment.topic, segment.partition);
@@ -82,14 +84,14 @@ export class LostReads {
   }
 
   async #check(segment: SegmentRecord, verdict: Verdict): Promise<void> {
-    const { parts, logger } = this.#context;
+    const { metadata, remote, logger } = this.#context;
     const { topic, partition, endOffset: to } = segment;
     try {
-      await parts.metadata.barrier(); // the record may be outdated
-      const remains = await remainsOf(parts, segment);
+      await metadata.barrier(); // the record may be outdated
+      const remains = await remainsOf(this.#context, segment);
       const onDisks = longestOf(segment, remains).tail;
       if (to !== null && onDisks >= to) return;
-      const tails = new BackupTails(parts.remote.stores, parts.metadata.state);
+      const tails = new BackupTails(remote.stores, metadata.state);
       const from = Math.max(onDisks, await tails.endOf(segment));
       if (to !== null && from >= to) return;
       const range = rangeText({ topic, partition, from, to });

@@ -23,6 +23,18 @@ import { TimeSearch } from './timeSearch.ts';
 import { endUnconfirmed } from './unconfirmedReads.ts';
 import type { FetchPartition } from '../../../protocol/client/fetch.ts';
 
+type Context = ServerContext<
+  | 'controller'
+  | 'host'
+  | 'metadata'
+  | 'remote'
+  | 'rpc'
+  | 'segments'
+  | 'self'
+  | 'session'
+  | 'starvation'
+>;
+
 const RETRY_MS = 25;
 const NOTHING: FindTimeResponse = { isFound: false, offset: offset(0) };
 
@@ -30,7 +42,7 @@ const NOTHING: FindTimeResponse = { isFound: false, offset: offset(0) };
 const WAIT_MS_MAX = 3500;
 
 export interface OffsetServices {
-  readonly context: ServerContext;
+  readonly context: Context;
   readonly router: Router;
   readonly reader: LogReader;
   readonly progress: LogProgress;
@@ -171,7 +183,7 @@ export class OffsetLookup {
   }
 
   #endUnknown({ topic, partition }: PartitionName, cause: WalrusError): WalrusError {
-    const { session } = this.#services.context.parts;
+    const { session } = this.#services.context;
     const what = `Cannot get the high watermark of ${topic}/${partition}`;
     if (session.isFresh) {
       return new WalrusError('NOT_LEADER', `${what}: it has no leader at the moment`, { cause });

@@ -14,8 +14,7 @@ export class LogProgress {
   readonly #listeners = new Map<string, Set<Listener>>();
   readonly #downloads = new WeakMap<Promise<void>, Set<string>>();
 
-  constructor(parts: NodeParts) {
-    const { metadata, host } = parts;
+  constructor({ metadata, host }: Pick<NodeParts, 'metadata' | 'host'>) {
     host.onCommitted((segmentId) => {
       const segment = metadata.state.segments.get(segmentId);
       if (segment !== undefined) this.#wake(segment.topic, segment.partition);

@@ -80,9 +80,9 @@ async function read(
     return { bytes: new Uint8Array(0), nextOffset: wanted.offset };
   }
   if ('isInStore' in local)
-    return await context.parts.remote.reader.read(wanted, wanted.offset, maxBytes);
+    return await context.remote.reader.read(wanted, wanted.offset, maxBytes);
   const request = { maxWaitMs: 0, minBytes: 0, maxBytes, partitions: [wanted] };
-  const result = await fetchInTurn(context.parts.rpc, request, {
+  const result = await fetchInTurn(context.rpc, request, {
     holders: router.remoteReplicas(local.segment),
   });
   if (!(result instanceof WalrusError))

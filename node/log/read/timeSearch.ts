@@ -21,12 +21,14 @@ import type { LogReader } from './logReader.ts';
 import type { PartitionName, Router } from '../router.ts';
 import type { ServerContext } from '../../server/serverContext.ts';
 
+type Context = ServerContext<'host' | 'remote' | 'rpc' | 'segments' | 'self' | 'session'>;
+
 const REQUEST_TIMEOUT_MS = 1000;
 /** How many bytes of a replica on another node are searched at a time. */
 const SCAN_BYTES = 1024 * 1024;
 
 export interface TimeSearchServices {
-  readonly context: ServerContext;
+  readonly context: Context;
   readonly router: Router;
   readonly reader: LogReader;
 }
@@ -36,7 +38,7 @@ export class TimeSearch {
 
   constructor(services: TimeSearchServices) {
     this.#services = services;
-    services.context.parts.rpc.handle(FIND_TIME, (request) => this.#serve(request));
+    services.context.rpc.handle(FIND_TIME, (request) => this.#serve(request));
   }
 
   /** @throws {WalrusError} REPLICA_UNKNOWN if no node can tell now. */
@@ -49,7 +51,7 @@ export class TimeSearch {
     for (const { address, diskId } of router.remoteReplicas(segment)) {
       try {
         const request = { segmentId, diskId, timestampMs };
-        return await context.parts.rpc.call(address, FIND_TIME, request, REQUEST_TIMEOUT_MS);
+        return await context.rpc.call(address, FIND_TIME, request, REQUEST_TIMEOUT_MS);
       } catch (error) {
         if (!isWalrusError(error)) throw error;
         isAnyBusy ||= error.code === 'TIMED_OUT' && this.#isAlive(segment, diskId);
@@ -62,7 +64,7 @@ export class TimeSearch {
   }
 
   #isAlive({ ensemble }: SegmentRecord, diskId: string): boolean {
-    const { aliveNodeIds } = this.#services.context.parts.session;
+    const { aliveNodeIds } = this.#services.context.session;
     return ensemble.some((place) => place.diskId === diskId && aliveNodeIds.has(place.nodeId));
   }
 
@@ -88,9 +90,7 @@ export class TimeSearch {
       to: offset(Math.max(searchedFrom, localStartOf(metadata, record))),
     };
     const batch =
-      range.from < range.to
-        ? await context.parts.remote.reader.findTime(name, range, timestampMs)
-        : null;
+      range.from < range.to ? await context.remote.reader.findTime(name, range, timestampMs) : null;
     return batch === null ? null : offset(Math.max(range.from, firstSince(batch, 0, timestampMs)));
   }
 
@@ -98,7 +98,7 @@ export class TimeSearch {
   async #serve({ segmentId, diskId, timestampMs }: FindTimeRequest): Promise<FindTimeResponse> {
     const { context, router } = this.#services;
     const segment = router.metadata.segments.get(segmentId);
-    const isHere = segment !== undefined && diskId === context.parts.self.diskId;
+    const isHere = segment !== undefined && diskId === context.self.diskId;
     const found = isHere ? await this.#searchHere(segment, timestampMs) : null;
     if (found === null) throw searchUnavailable({ segmentId });
     return found;
@@ -107,14 +107,14 @@ export class TimeSearch {
   /** null: this node cannot tell. */
   #searchHere({ segmentId }: SegmentRecord, timestampMs: number): Promise<FindTimeResponse | null> {
     const { context, router } = this.#services;
-    return context.parts.host.deviceReads.run(() => {
+    return context.host.deviceReads.run(() => {
       const segment = router.metadata.segments.get(segmentId);
       return segment === undefined ? null : this.#searchReplica(segment, timestampMs);
     });
   }
 
   #searchReplica(segment: SegmentRecord, timestampMs: number): FindTimeResponse | null {
-    const { host, self } = this.#services.context.parts;
+    const { host, self } = this.#services.context;
     const replica = host.replica(segment.segmentId);
     const end = segment.endOffset ?? host.highWatermark(segment);
     if (replica === undefined || !isMember(segment, self.diskId)) return null;
@@ -135,7 +135,7 @@ export class TimeSearch {
 
   #namesEnd(segment: SegmentRecord): boolean {
     const { context, router } = this.#services;
-    return router.isMine(segment) && context.parts.segments.namesEnd(segment);
+    return router.isMine(segment) && context.segments.namesEnd(segment);
   }
 
   /** Searches a sealed segment that no replica can search: it may be rewritten, or uploaded. */

@@ -32,9 +32,11 @@ export class ZoneReads {
 
   /** Whether this node is the advertised leader. Followers must not redirect, or clients loop. */
   mayRedirect({ topic, partition }: PartitionName): boolean {
-    const { parts } = this.#services.context;
+    const { self } = this.#services.context;
     const segment = unsealedSegment(this.#services.router.metadata, topic, partition);
-    return segment !== undefined && advertisedLeaderOf(segment, parts) === parts.self.nodeId;
+    return (
+      segment !== undefined && advertisedLeaderOf(segment, this.#services.context) === self.nodeId
+    );
   }
 
   /** For each partition, a healthy member of its open segment in the zone that does not lag. */
@@ -83,7 +85,7 @@ export class ZoneReads {
 
   #isLocalReplicaBehind({ topic, partition, offset }: PartitionFetch): boolean {
     const { router, context } = this.#services;
-    const { host, self } = context.parts;
+    const { host, self } = context;
     const segment = unsealedSegment(router.metadata, topic, partition);
     if (segment === undefined || !isMember(segment, self.diskId)) return false;
     return offset >= host.highWatermark(segment) && !router.isInOwnZone(segment.leader.nodeId);
@@ -91,7 +93,7 @@ export class ZoneReads {
 
   #memberIn(zone: string, { topic, partition }: PartitionName): NodeId | undefined {
     const { metadata } = this.#services.router;
-    const { session } = this.#services.context.parts;
+    const { session } = this.#services.context;
     const segment = unsealedSegment(metadata, topic, partition);
     return segment?.ensemble.find(({ nodeId, diskId }) => {
       const node = metadata.nodes.get(nodeId);
@@ -106,7 +108,7 @@ export class ZoneReads {
 
   async #caughtUp(nodeId: NodeId, partitions: readonly Candidate[]): Promise<Candidate[]> {
     const { router, context } = this.#services;
-    const { rpc, self, host } = context.parts;
+    const { rpc, self, host } = context;
     if (nodeId === self.nodeId) {
       return partitions.filter(({ topic, partition, offset }) => {
         const segment = unsealedSegment(router.metadata, topic, partition);

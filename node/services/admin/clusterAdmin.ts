@@ -24,16 +24,18 @@ import { callLeader, isLeaderless } from './leaderRequests.ts';
 import type { LeaderCall } from './leaderRequests.ts';
 import type { ServerContext } from '../../server/serverContext.ts';
 
+type Context = ServerContext<'controller' | 'metadata' | 'raft' | 'rpc'>;
+
 /** Fences and replicas take their time. */
 const SEAL_TIMEOUT_MS = 30_000;
 const LEADER_TIMEOUT_MS = 6000;
 
 export class ClusterAdmin {
-  readonly #context: ServerContext;
+  readonly #context: Context;
 
-  constructor(context: ServerContext) {
+  constructor(context: Context) {
     this.#context = context;
-    const { rpc, controller, raft } = context.parts;
+    const { rpc, controller, raft } = context;
     rpc.handle(APIS.SealUnclean, async ({ segmentId, confirmedEnd }) => {
       const end = confirmedEnd ?? null;
       const { endOffset, lossy } = await controller.sealUnclean(segmentId, end);
@@ -95,7 +97,7 @@ export class ClusterAdmin {
   }
 
   async #markAsLeader({ diskId, confirm }: MarkDiskLostRequest): Promise<MarkDiskLostResponse> {
-    const { metadata, controller } = this.#context.parts;
+    const { metadata, controller } = this.#context;
     const propose = metadata.asLeader();
     const disk = metadata.state.disks.get(diskId);
     if (disk === undefined) {
@@ -114,7 +116,7 @@ export class ClusterAdmin {
   }
 
   async #countOn(diskId: string): Promise<Pick<MarkDiskLostResponse, 'segments' | 'blocked'>> {
-    const { metadata, controller } = this.#context.parts;
+    const { metadata, controller } = this.#context;
     let segments = 0;
     const work = visitEach(segmentsOnDisk(metadata.state, diskId), (segment) => {
       if (isListed(segment) && isMember(segment, diskId)) segments += 1;

@@ -10,6 +10,10 @@ import type { ServerContext } from '../../server/serverContext.ts';
 import { LocalClients, mergeClients } from './localClients.ts';
 import { heaviestFirst } from './clientUsage.ts';
 
+type Context = ServerContext<
+  'controller' | 'health' | 'metadata' | 'raft' | 'rpc' | 'self' | 'session'
+>;
+
 const TIMEOUT_MS = 1500;
 const SEARCH_LENGTH_MAX = 250;
 /** Collections in progress. Callers with the same search share one. */
@@ -17,20 +21,20 @@ const COLLECTION_COUNT_MAX = 16;
 
 export class ClusterClients {
   readonly local: LocalClients;
-  readonly #context: ServerContext;
+  readonly #context: Context;
   readonly #collections = new Map<string, Promise<ConnectedClients>>();
   /** Callers share the one in progress. */
   #top: Promise<TopClients> | null = null;
 
-  constructor(context: ServerContext) {
-    const { parts, clock } = context;
+  constructor(context: Context) {
+    const { rpc, self, health, clock } = context;
     this.#context = context;
     this.local = new LocalClients(clock);
-    parts.rpc.handle(NODE_CLIENTS, ({ search }) => this.local.list(parts.self.nodeId, search));
-    parts.rpc.handle(NODE_TOP_CLIENTS, () => ({
-      clients: this.local.measure().heaviest(parts.self.nodeId),
+    rpc.handle(NODE_CLIENTS, ({ search }) => this.local.list(self.nodeId, search));
+    rpc.handle(NODE_TOP_CLIENTS, () => ({
+      clients: this.local.measure().heaviest(self.nodeId),
     }));
-    parts.health.onSample(() => void this.local.measure());
+    health.onSample(() => void this.local.measure());
   }
 
   top(): Promise<TopClients> {
@@ -70,14 +74,14 @@ export class ClusterClients {
     api: Api<Request, List>,
     request: Request,
   ): Promise<{ lists: List[] } & Pick<ConnectedClients, 'missingNodes'>> {
-    const { parts } = this.#context;
+    const { session, self, rpc } = this.#context;
     const lists: List[] = [];
-    const members = [...clusterView(parts, 'Memory').members.values()];
+    const members = [...clusterView(this.#context, 'Memory').members.values()];
     const failures = members.map(async ({ record: { nodeId, peerAddress }, isAlive }) => {
-      if (!isAlive && parts.session.isFresh && nodeId !== parts.self.nodeId)
+      if (!isAlive && session.isFresh && nodeId !== self.nodeId)
         return [{ nodeId, reason: 'it is down' }];
       try {
-        lists.push(await parts.rpc.call(peerAddress, api, request, TIMEOUT_MS));
+        lists.push(await rpc.call(peerAddress, api, request, TIMEOUT_MS));
         return [];
       } catch (error) {
         if (!isWalrusError(error)) throw error;

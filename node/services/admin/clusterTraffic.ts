@@ -6,6 +6,10 @@ import type { TrafficReport } from '../../../protocol/peer/traffic.ts';
 import { clusterView } from '../../controller/clusterView.ts';
 import type { ServerContext } from '../../server/serverContext.ts';
 
+type Context = ServerContext<
+  'controller' | 'health' | 'identity' | 'metadata' | 'raft' | 'rpc' | 'self' | 'session'
+>;
+
 const TIMEOUT_MS = 500;
 /** Not below the timeout, so that collections do not overlap. */
 const REUSE_MS = TIMEOUT_MS;
@@ -15,12 +19,12 @@ export interface NodeTraffic extends TrafficReport {
 }
 
 export class ClusterTraffic {
-  readonly #context: ServerContext;
+  readonly #context: Context;
   #last: { readonly startMs: number; readonly nodes: Promise<NodeTraffic[]> } | null = null;
 
-  constructor(context: ServerContext) {
+  constructor(context: Context) {
     this.#context = context;
-    const { rpc, identity } = context.parts;
+    const { rpc, identity } = context;
     const boot = `${identity.diskId}-${identity.bootEpoch}`;
     rpc.handle(TRAFFIC, () => ({ boot, ...context.traffic.report() }));
   }
@@ -35,12 +39,12 @@ export class ClusterTraffic {
   }
 
   async #collect(): Promise<NodeTraffic[]> {
-    const { parts } = this.#context;
-    const members = [...clusterView(parts, 'Memory').members.values()];
+    const { session, self, rpc } = this.#context;
+    const members = [...clusterView(this.#context, 'Memory').members.values()];
     const reports = members.map(async ({ record: { nodeId, peerAddress }, isAlive }) => {
-      if (!isAlive && parts.session.isFresh && nodeId !== parts.self.nodeId) return [];
+      if (!isAlive && session.isFresh && nodeId !== self.nodeId) return [];
       try {
-        return [{ nodeId, ...(await parts.rpc.call(peerAddress, TRAFFIC, {}, TIMEOUT_MS)) }];
+        return [{ nodeId, ...(await rpc.call(peerAddress, TRAFFIC, {}, TIMEOUT_MS)) }];
       } catch (error) {
         if (!isWalrusError(error)) throw error;
         return [];

@@ -31,11 +31,15 @@ import type { ServerContext } from '../../server/serverContext.ts';
 import { lacksReplica, replicaSetSources } from '../replicaSets.ts';
 import { describeConfigs } from './configsDescription.ts';
 
+type Context = ServerContext<
+  'controller' | 'health' | 'metadata' | 'raft' | 'rpc' | 'self' | 'session' | 'transport'
+>;
+
 export class DescribeService {
-  readonly #context: ServerContext;
+  readonly #context: Context;
   readonly #router: Router;
 
-  constructor(context: ServerContext, router: Router) {
+  constructor(context: Context, router: Router) {
     this.#context = context;
     this.#router = router;
   }
@@ -53,7 +57,7 @@ export class DescribeService {
     if (topics?.some((name) => this.#router.knownTopic(name) === undefined) === true) {
       await this.#router.barrier();
     }
-    const { metadata, leaderId, members } = clusterView(this.#context.parts, 'Memory');
+    const { metadata, leaderId, members } = clusterView(this.#context, 'Memory');
     const names = topics ?? [...metadata.topics.keys()].sort();
     const known = names.map((name) => metadata.topics.get(name));
     return {
@@ -88,7 +92,7 @@ export class DescribeService {
   /** @throws {WalrusError} TOPIC_NOT_FOUND, METADATA_UNAVAILABLE */
   async topic(name: string): Promise<DescribeTopicResponse> {
     const topic = await this.#router.findTopic(name);
-    const { session } = this.#context.parts;
+    const { session } = this.#context;
     const partitions: DescribeTopicResponse['partitions'][number][] = [];
     await this.#visitPartitions(topic, (records, { logStartOffset, mirror }) => {
       // Offsets below the source's log start were never here, so they are not lost.
@@ -132,7 +136,7 @@ export class DescribeService {
         else sizes.push({ segmentId, sizeBytes });
       }
     });
-    const known = await committedSizes(this.#context.parts.rpc, metadata, unsized);
+    const known = await committedSizes(this.#context.rpc, metadata, unsized);
     for (const [segmentId, sizeBytes] of known) sizes.push({ segmentId, sizeBytes });
     return { ...described, sealedBytes, sizes };
   }
@@ -165,7 +169,7 @@ export class DescribeService {
   }
 
   cluster(listener: string | null): DescribeClusterResponse {
-    const { metadata, leaderId, members, raft } = clusterView(this.#context.parts, 'Memory');
+    const { metadata, leaderId, members, raft } = clusterView(this.#context, 'Memory');
     return {
       clusterId: metadata.clusterId,
       metadataEpoch: metadata.lastApplied,

@@ -1,12 +1,14 @@
 /** Measures what each partition occupies on this node's disk. */
 import { inTurns, visitEach } from '../../../base/scheduling/sliced.ts';
 import type { PartitionName } from '../../log/router.ts';
-import type { NodeParts } from '../../start/nodeParts.ts';
+import type { ServerContext } from '../../server/serverContext.ts';
 import { isMember } from '../../state/queries.ts';
 import type { PartitionRecord, SegmentRecord } from '../../state/types.ts';
 import type { Backend } from '../backend.ts';
 import type { PartitionSelection } from '../partitionSelection.ts';
 import { selectPartitions } from '../partitionSelection.ts';
+
+type Context = ServerContext<'host' | 'metadata' | 'self'>;
 
 /** How long leaders may take to confirm the ends from which the lag follows. */
 const CONFIRM_MS_MAX = 500;
@@ -20,13 +22,14 @@ export interface DiskUsage {
 
 /** Describes the selected partitions of which this disk has a replica. */
 export async function diskUsage(
-  { context: { parts, clock }, router, fetcher }: Backend,
+  { context, router, fetcher }: Backend,
   topics: PartitionSelection,
 ): Promise<DiskUsage> {
-  const { diskId } = parts.self;
-  if (parts.storage.problem?.code === 'DISK_FAILED') return { diskId, space: null, partitions: [] };
+  const { diskId } = context.self;
+  if (context.storage.problem?.code === 'DISK_FAILED')
+    return { diskId, space: null, partitions: [] };
   const held = selectPartitions(router.metadata, topics).flatMap(({ record, ...name }) =>
-    record !== undefined && segmentsHere(parts, record).next().done !== true
+    record !== undefined && segmentsHere(context, record).next().done !== true
       ? { ...name, record }
       : [],
   );
@@ -35,11 +38,11 @@ export async function diskUsage(
   const measuring = visitEach(
     held.entries(),
     ([index, { record, ...name }]) =>
-      partitions.push({ ...name, ...usageOf(parts, record, ends[index]?.highWatermark ?? 0) }),
+      partitions.push({ ...name, ...usageOf(context, record, ends[index]?.highWatermark ?? 0) }),
     ([, { record }]) => record.segments.length,
   );
-  await inTurns(clock, measuring);
-  const { usedBytes, roomBytes } = parts.space.look();
+  await inTurns(context.clock, measuring);
+  const { usedBytes, roomBytes } = context.space.look();
   return {
     diskId,
     space: { totalBytes: usedBytes + roomBytes, usableBytes: roomBytes },
@@ -48,7 +51,7 @@ export async function diskUsage(
 }
 
 function* segmentsHere(
-  { metadata, self }: NodeParts,
+  { metadata, self }: Context,
   record: PartitionRecord,
 ): Generator<SegmentRecord> {
   for (const id of record.segments) {
@@ -59,13 +62,13 @@ function* segmentsHere(
 
 /** The lag counts the committed records that this node should have and lacks. */
 function usageOf(
-  parts: NodeParts,
+  context: Context,
   record: PartitionRecord,
   highWatermark: number,
 ): { partitionSize: number; offsetLag: number } {
   const usage = { partitionSize: 0, offsetLag: 0 };
-  for (const { segmentId, baseOffset, endOffset } of segmentsHere(parts, record)) {
-    const replica = parts.host.replica(segmentId);
+  for (const { segmentId, baseOffset, endOffset } of segmentsHere(context, record)) {
+    const replica = context.host.replica(segmentId);
     usage.partitionSize += replica?.sizeBytes ?? 0;
     usage.offsetLag += Math.max(0, (endOffset ?? highWatermark) - (replica?.tail ?? baseOffset));
   }

@@ -16,9 +16,10 @@ import { clusterStatusOf } from './clusterStatus.ts';
 import { checkUpgrade } from './upgradeStatus.ts';
 import { within } from '../../../base/scheduling/within.ts';
 
-const TIMEOUT_MS = 1500;
+type Used = 'controller' | 'health' | 'metadata' | 'raft' | 'rpc' | 'session';
+type Context = Pick<ServerContext<Used>, 'clock' | Used>;
 
-type HealthSources = Pick<ServerContext, 'clock' | 'parts'>;
+const TIMEOUT_MS = 1500;
 
 export interface HealthReport {
   readonly status: ClusterStatus;
@@ -32,17 +33,17 @@ export interface HealthReport {
  * @param records - Groups, transactions and mirrors, which have ACLs of their own.
  */
 export async function healthOf(
-  context: HealthSources,
+  context: Context,
   records: RecordSources = {},
 ): Promise<HealthReport> {
-  const { parts } = context;
-  const address = parts.metadata.leaderAddress;
+  const { metadata, rpc } = context;
+  const address = metadata.leaderAddress;
   const ask = async <Request, Response>(
     api: Api<Request, Response>,
     request: Request,
   ): Promise<Response | null> => {
     if (address === null) return null;
-    const response = orNull(parts.rpc.call(address, api, request, TIMEOUT_MS));
+    const response = orNull(rpc.call(address, api, request, TIMEOUT_MS));
     // A call to this node itself has no timeout.
     return (await within(context.clock, TIMEOUT_MS, response)) ? await response : null;
   };
@@ -51,7 +52,7 @@ export async function healthOf(
     ask(APIS.DescribeNodes, EMPTY),
     ask(UPGRADE, { finish: false }),
   ]);
-  const status = fresh ?? clusterStatusOf(clusterView(parts, 'Memory'));
+  const status = fresh ?? clusterStatusOf(clusterView(context, 'Memory'));
   const usage = described?.nodes ?? [];
   const facts = await gatherFacts({
     clock: context.clock,
@@ -61,17 +62,17 @@ export async function healthOf(
     status,
     records: { ...records, nodes: () => Promise.resolve(usage) },
     probe: (node) => probe(context, node),
-    upgrade: upgrade && checkUpgrade(upgrade, parts.metadata.state, false),
+    upgrade: upgrade && checkUpgrade(upgrade, metadata.state, false),
   });
   return { status, usage, facts };
 }
 
-async function probe({ clock, parts }: HealthSources, node: KnownNode): Promise<Probe> {
+async function probe({ clock, rpc }: Context, node: KnownNode): Promise<Probe> {
   const ask = <Response>(api: Api<null, Response>): Promise<Response | null> =>
-    orNull(parts.rpc.call(node.peerAddress, api, null, TIMEOUT_MS));
+    orNull(rpc.call(node.peerAddress, api, null, TIMEOUT_MS));
   const [clockAheadMs, own] = await Promise.all([
     ask(NODE_FACTS).then((facts) => facts && facts.wallMs - clock.wallMs()),
-    parts.rpc.serves(NODE_STATUS) ? ask(NODE_STATUS) : null, // needs the admin API
+    rpc.serves(NODE_STATUS) ? ask(NODE_STATUS) : null, // needs the admin API
   ]);
   const hasAnswered = clockAheadMs !== null;
   return {

@@ -32,7 +32,7 @@ export function isLeaderless(error: WalrusError): boolean {
  *   the outcome is unknown.
  */
 export async function callLeader<Request, Response>(
-  { clock, limits, parts }: ServerContext,
+  { clock, limits, metadata, rpc }: ServerContext<'metadata' | 'rpc'>,
   call: LeaderCall<Request, Response>,
   { timeoutMs, isRetried }: CallOptions,
 ): Promise<Response> {
@@ -41,12 +41,12 @@ export async function callLeader<Request, Response>(
   let isInDoubt = false;
   for (;;) {
     try {
-      const address = parts.metadata.leaderAddress;
+      const address = metadata.leaderAddress;
       if (address === null) {
         throw new WalrusError('METADATA_UNAVAILABLE', 'The metadata has no leader at the moment');
       }
       const leftMs = Math.max(1, deadlineMs - clock.monotonicMs());
-      return await parts.rpc.call(address, call.api, call.request, Math.min(timeoutMs, leftMs));
+      return await rpc.call(address, call.api, call.request, Math.min(timeoutMs, leftMs));
     } catch (error) {
       if (!isWalrusError(error) || !isRetried(error)) throw error;
       failure = lastingFailure(failure, error);

@@ -32,6 +32,8 @@ import type { SegmentRecord } from '../../state/types.ts';
 import { callLeader, isLeaderless } from './leaderRequests.ts';
 import { noteMirrorLoss } from './mirrorLosses.ts';
 
+type Context = ServerContext<'controller' | 'host' | 'metadata' | 'remote' | 'rpc' | 'self'>;
+
 const LEADER_CALL = { timeoutMs: 30_000, isRetried: isLeaderless };
 /** Segments that a listing examines at once. */
 const EXAMINED_COUNT_MAX = 64;
@@ -49,13 +51,13 @@ interface Choices {
 }
 
 export class LossAdmin {
-  readonly #context: ServerContext;
+  readonly #context: Context;
 
-  constructor(context: ServerContext) {
+  constructor(context: Context) {
     this.#context = context;
-    context.parts.rpc.handle(APIS.ListLostRecords, (request) => this.#listAsLeader(request));
-    context.parts.rpc.handle(APIS.AcceptLoss, (request) => this.#acceptAsLeader(request));
-    context.parts.rpc.handle(APIS.AcceptLossWithGap, (request) => this.#acceptAsLeader(request));
+    context.rpc.handle(APIS.ListLostRecords, (request) => this.#listAsLeader(request));
+    context.rpc.handle(APIS.AcceptLoss, (request) => this.#acceptAsLeader(request));
+    context.rpc.handle(APIS.AcceptLossWithGap, (request) => this.#acceptAsLeader(request));
   }
 
   /** @throws {WalrusError} METADATA_UNAVAILABLE, TOPIC_NOT_FOUND */
@@ -74,14 +76,14 @@ export class LossAdmin {
   }
 
   async #begin(ignoreBackup: boolean): Promise<Tails> {
-    const { metadata, remote } = this.#context.parts;
+    const { metadata, remote } = this.#context;
     await metadata.barrier();
     checkLeads(metadata);
     return ignoreBackup ? null : new BackupTails(remote.stores, metadata.state, SEARCHED_COUNT_MAX);
   }
 
   async #listAsLeader({ topic, ignoreBackup }: ListLostRecordsRequest): Promise<LostRanges> {
-    const { metadata, controller } = this.#context.parts;
+    const { metadata, controller } = this.#context;
     const tails = await this.#begin(ignoreBackup);
     if (topic !== null && !metadata.state.topics.has(topic))
       throw new WalrusError('TOPIC_NOT_FOUND', `Topic ${topic} does not exist`);
@@ -101,7 +103,7 @@ export class LossAdmin {
   }
 
   async #firstLost(segment: SegmentRecord, tails: Tails): Promise<Offset> {
-    const onDisks = longestOf(segment, await remainsOf(this.#context.parts, segment)).tail;
+    const onDisks = longestOf(segment, await remainsOf(this.#context, segment)).tail;
     const inStore = this.#isInRemoteLog(segment)
       ? Infinity
       : await tails?.endOf(segment).catch(explainBackup);
@@ -111,7 +113,7 @@ export class LossAdmin {
   /** @throws {WalrusError} CORRUPT_SEGMENT if it is, but the partition cannot fall back on that. */
   #isInRemoteLog(segment: SegmentRecord): boolean {
     const { topic, partition, baseOffset, endOffset } = segment;
-    const record = partitionRecord(this.#context.parts.metadata.state, topic, partition);
+    const record = partitionRecord(this.#context.metadata.state, topic, partition);
     if (endOffset === null || baseOffset >= uploadedTo(record)) return false;
     const [damage] = remoteOf(record).damage;
     if (damage === undefined || isUploaded(record, segment)) return true;
@@ -148,7 +150,7 @@ export class LossAdmin {
 
   /** @returns the first offset that was given up; `listed.to` if none was. */
   async #giveUp(listed: LostRange, choices: Choices): Promise<Offset> {
-    const metadata = this.#context.parts.metadata.state;
+    const metadata = this.#context.metadata.state;
     const segment = metadata.segments.get(listed.segmentId);
     if (segment === undefined || !isListed(segment)) return listed.to ?? listed.from;
     if (segment.topic !== listed.topic || segment.partition !== listed.partition) throw changed();
@@ -163,11 +165,11 @@ export class LossAdmin {
   }
 
   async #endAt(segment: SegmentRecord, from: Offset, { tails, offsetGap }: Choices): Promise<void> {
-    const { parts, logger } = this.#context;
+    const { metadata, controller, logger } = this.#context;
     const { segmentId, topic, partition, endOffset: expectedEnd } = segment;
-    if (expectedEnd === null && !isUnrecoverable(parts.metadata.state, segment))
+    if (expectedEnd === null && !isUnrecoverable(metadata.state, segment))
       throw new WalrusError('CONFLICT', `Segment ${segmentId} may still be recovered`);
-    const remains = await remainsOf(parts, segment);
+    const remains = await remainsOf(this.#context, segment);
     const { tail: endOffset, digest } = longestOf(segment, remains);
     if (expectedEnd !== null && endOffset >= expectedEnd) return;
     if (this.#isInRemoteLog(segment)) await this.#prepareFallback(segment);
@@ -175,11 +177,11 @@ export class LossAdmin {
       await this.#download(segment, tails).catch(explainBackup);
       throw new WalrusError('CONFLICT', `Segment ${segmentId} is still being copied`);
     }
-    if (expectedEnd === null) await parts.controller.sealUnclean(segmentId, endOffset, offsetGap);
+    if (expectedEnd === null) await controller.sealUnclean(segmentId, endOffset, offsetGap);
     else {
       if (from < expectedEnd) await noteMirrorLoss(this.#context, segment);
       const examined = remains.map(({ place }) => place);
-      await parts.metadata.asLeader()({
+      await metadata.asLeader()({
         type: 'AcceptLoss',
         segmentId,
         expectedEnd,
@@ -199,7 +201,7 @@ export class LossAdmin {
 
   /** The fallback evicts intact segments too (C1), and needs a sealed one after them. */
   async #prepareFallback(segment: SegmentRecord): Promise<void> {
-    const { metadata, controller, remote } = this.#context.parts;
+    const { metadata, controller, remote } = this.#context;
     const { topic, topicId, partition } = segment;
     const record = partitionRecord(metadata.state, topic, partition);
     const open = unsealedSegment(metadata.state, topic, partition);
@@ -210,7 +212,7 @@ export class LossAdmin {
 
   /** Copies what the backup has of a segment to this disk. */
   async #download(segment: SegmentRecord, tails: Tails): Promise<void> {
-    const { metadata, host, self } = this.#context.parts;
+    const { metadata, host, self } = this.#context;
     const { segmentId, baseOffset } = segment;
     await metadata.asLeader()({ type: 'PlanCopies', segmentId, places: [self] });
     const target: CopyTarget = {

@@ -38,7 +38,7 @@ export class MirrorAdmin {
 
   constructor(services: OffsetServices) {
     this.#services = services;
-    services.context.parts.rpc.handle(APIS.CreateMirror, async (request) => ({
+    services.context.rpc.handle(APIS.CreateMirror, async (request) => ({
       topicId: await this.#createAsLeader(request),
     }));
   }
@@ -61,7 +61,7 @@ export class MirrorAdmin {
   async #createAsLeader(request: CreateMirrorRequest): Promise<number> {
     const { context, router } = this.#services;
     try {
-      return await context.parts.controller.topics.create({ ...request, replication: null });
+      return await context.controller.topics.create({ ...request, replication: null });
     } catch (error) {
       const known = router.knownTopic(request.name);
       if (known?.mirror === undefined || !isWalrusError(error, 'TOPIC_EXISTS')) throw error;
@@ -90,9 +90,9 @@ export class MirrorAdmin {
   }
 
   async #propose(changes: readonly MirrorChange[]): Promise<AlterMirrorsResponse> {
-    const { parts, clock } = this.#services.context;
+    const { metadata, clock } = this.#services.context;
     const nowMs = Math.floor(clock.wallMs());
-    const result = await parts.metadata.propose({ type: 'UpdateMirrors', changes, nowMs });
+    const result = await metadata.propose({ type: 'UpdateMirrors', changes, nowMs });
     if (!result.ok) throw new WalrusError(result.code, result.message);
     assert(result.value.type === 'Mirrors', 'AlterMirrors lists what it has rejected');
     const rejected = result.value.rejected.map(({ change, code, message }) => ({

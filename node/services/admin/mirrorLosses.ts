@@ -11,6 +11,8 @@ import type { IndexedMetadata } from '../../state/mutableMetadata.ts';
 import type { SegmentRecord } from '../../state/types.ts';
 import { callLeader, isLeaderless } from './leaderRequests.ts';
 
+type Context = ServerContext<'metadata' | 'rpc'>;
+
 const LEADER_CALL = { timeoutMs: 6000, isRetried: isLeaderless };
 /** Without offsets, so that any number of segments take one place among the losses. */
 const GIVEN_UP =
@@ -21,10 +23,10 @@ const GIVEN_UP =
  * commands then hides nothing. The unclean seal of an open segment stops the mirror anyway.
  */
 export async function noteMirrorLoss(
-  { parts, clock }: ServerContext,
+  { metadata, clock }: Context,
   { topic, topicId }: SegmentRecord,
 ): Promise<void> {
-  const mirror = parts.metadata.state.topics.get(topic)?.mirror;
+  const mirror = metadata.state.topics.get(topic)?.mirror;
   if (mirror?.state !== 'Mirroring' || mirror.losses.includes(GIVEN_UP)) return;
   // A full list would drop the loss, and --accept-losses would accept it unseen.
   const change: Level5Change =
@@ -32,17 +34,16 @@ export async function noteMirrorLoss(
       ? { type: 'Loss', topic, topicId, message: GIVEN_UP }
       : { type: 'Stop', topic, topicId, reason: GIVEN_UP };
   const nowMs = Math.floor(clock.wallMs());
-  await parts.metadata.asLeader()({ type: 'AlterMirrors', changes: [change], nowMs });
+  await metadata.asLeader()({ type: 'AlterMirrors', changes: [change], nowMs });
 }
 
 /** Rejects the promotion of a topic with lost records that nobody has given up yet. */
 export async function lossRejection(
-  context: ServerContext,
+  context: Context,
   change: MirrorChange,
 ): Promise<WalrusError | null> {
   const { topic } = change;
-  if (change.type !== 'Promote' || !mayHaveLostRecords(context.parts.metadata.state, topic))
-    return null;
+  if (change.type !== 'Promote' || !mayHaveLostRecords(context.metadata.state, topic)) return null;
   try {
     const call = { api: APIS.ListLostRecords, request: { topic, ignoreBackup: false } };
     const { ranges } = await callLeader(context, call, LEADER_CALL);

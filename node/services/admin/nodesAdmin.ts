@@ -26,23 +26,25 @@ import type { ClusterLoad } from '../../../protocol/client/describeLoad.ts';
 import { checkLeads } from '../../controller/checkLeads.ts';
 import { checkUpgrade } from './upgradeStatus.ts';
 
+type Context = ServerContext<'controller' | 'health' | 'metadata' | 'raft' | 'rpc' | 'session'>;
+
 const LEADER_TIMEOUT_MS = 6000;
 
 export class NodesAdmin {
-  readonly #context: ServerContext;
+  readonly #context: Context;
 
-  constructor(context: ServerContext) {
+  constructor(context: Context) {
     this.#context = context;
-    const { rpc } = context.parts;
+    const { rpc } = context;
     rpc.handle(APIS.DescribeNodes, () => this.#describe());
     rpc.handle(APIS.DescribeLoad, () => {
-      checkLeads(context.parts.metadata);
-      return context.parts.controller.balancer.describe();
+      checkLeads(context.metadata);
+      return context.controller.balancer.describe();
     });
-    rpc.handle(DESCRIBE_QUORUM, () => quorumOf(context.parts.raft.status()));
+    rpc.handle(DESCRIBE_QUORUM, () => quorumOf(context.raft.status()));
     rpc.handle(UPGRADE, ({ finish }) => this.#upgrade(finish));
     rpc.handle(APIS.DecommissionNode, async ({ nodeId, isLeaving }) => {
-      const { metadata, controller } = context.parts;
+      const { metadata, controller } = context;
       const spaceOf = controller.facts.of.bind(controller.facts);
       const nowMs = context.clock.wallMs();
       await setLeaving({ metadata, spaceOf, nowMs }, nodeId, isLeaving);
@@ -75,21 +77,21 @@ export class NodesAdmin {
    */
   async upgrade(finish: boolean): Promise<UpgradeStatus> {
     const reported = await this.#callLeader({ api: UPGRADE, request: { finish } });
-    return checkUpgrade(reported, this.#context.parts.metadata.state, finish);
+    return checkUpgrade(reported, this.#context.metadata.state, finish);
   }
 
   async #describe(): Promise<DescribeNodesResponse> {
-    const { parts } = this.#context;
-    await parts.controller.sessions.settled();
-    await parts.metadata.barrier();
-    if (!parts.metadata.isLeader) {
+    const { controller, metadata } = this.#context;
+    await controller.sessions.settled();
+    await metadata.barrier();
+    if (!metadata.isLeader) {
       throw new WalrusError('NOT_LEADER', 'This node is not the metadata leader');
     }
-    return describeNodes(clusterView(parts, 'Heartbeats'), parts.controller);
+    return describeNodes(clusterView(this.#context, 'Heartbeats'), controller);
   }
 
   async #upgrade(isToFinish: boolean): Promise<UpgradeStatus> {
-    const { metadata, controller } = this.#context.parts;
+    const { metadata, controller } = this.#context;
     const { levels, sessions } = controller;
     await sessions.settled();
     await metadata.barrier();

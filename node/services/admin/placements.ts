@@ -25,7 +25,7 @@ export function placements(
   topics: PartitionSelection,
 ): PartitionPlacement[] {
   const { metadata } = router;
-  const { aliveNodeIds } = context.parts.session;
+  const { aliveNodeIds } = context.session;
   return selectPartitions(metadata, topics).map(({ record, ...name }) => {
     const { type, segment } = router.leadership(name) ?? {};
     const topic = metadata.topics.get(name.topic);

@@ -69,7 +69,7 @@ export class RecordDeletion {
 
   async #advance(request: DeleteRecordsRequest, topicId: number): Promise<void> {
     const { topic, partition, beforeOffset: logStartOffset } = request;
-    const { metadata } = this.#services.context.parts;
+    const { metadata } = this.#services.context;
     const result = await metadata.propose({
       type: 'AdvanceLogStart',
       topic,
@@ -93,14 +93,12 @@ export class RecordDeletion {
     const address = router.addressOf(segment.leader.nodeId);
     if (address !== null) {
       const request = { segmentId: segment.segmentId };
-      context.parts.rpc
-        .call(address, ROLL_SEGMENT, request, ROLL_TIMEOUT_MS)
-        .catch((error: unknown) => {
-          context.logger.log('info', 'cannot request a segment rollover', {
-            ...request,
-            error: String(error),
-          });
+      context.rpc.call(address, ROLL_SEGMENT, request, ROLL_TIMEOUT_MS).catch((error: unknown) => {
+        context.logger.log('info', 'cannot request a segment rollover', {
+          ...request,
+          error: String(error),
         });
+      });
     }
     await progress.moved(segment.topic, RETRY_MS, context.clock);
   }

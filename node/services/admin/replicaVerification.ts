@@ -15,6 +15,8 @@ import type { SegmentRecord } from '../../state/types.ts';
 import type { Router } from '../../log/router.ts';
 import type { ServerContext } from '../../server/serverContext.ts';
 
+type Context = ServerContext<'host' | 'rpc' | 'self'>;
+
 /** For one request, also from a slow disk. */
 const LEADER_TIMEOUT_MS = 3000;
 /** A request reads pieces up to either of these, so that a distant client is not much slower. */
@@ -24,15 +26,15 @@ const REQUEST_MS_MAX = 250;
 const TIME_SHARE = 0.25;
 
 export class ReplicaVerification {
-  readonly #context: ServerContext;
+  readonly #context: Context;
   readonly #router: Router;
   readonly #duty: DutyCycle;
 
-  constructor(context: ServerContext, router: Router) {
+  constructor(context: Context, router: Router) {
     this.#context = context;
     this.#router = router;
     this.#duty = new DutyCycle(context.clock, TIME_SHARE);
-    context.parts.rpc.handle(APIS.VerifySegment, (request) => this.#verifyHere(request));
+    context.rpc.handle(APIS.VerifySegment, (request) => this.#verifyHere(request));
   }
 
   /**
@@ -45,7 +47,7 @@ export class ReplicaVerification {
     if (node?.diskId !== request.diskId) {
       throw new WalrusError('DISK_REFUSED', `No node uses disk ${request.diskId} any more`);
     }
-    const { rpc } = this.#context.parts;
+    const { rpc } = this.#context;
     try {
       return await rpc.call(node.peerAddress, APIS.VerifySegment, request, LEADER_TIMEOUT_MS);
     } catch (cause) {
@@ -63,7 +65,7 @@ export class ReplicaVerification {
     const untilMs = clock.monotonicMs() + REQUEST_MS_MAX;
     for (let { from } = request, readBytes = 0; ;) {
       await sleep(clock, this.#duty.restMs);
-      const piece = await this.#context.parts.host.deviceReads.run(() =>
+      const piece = await this.#context.host.deviceReads.run(() =>
         this.#duty.run(() => this.#verifyPiece({ segmentId, diskId, from })),
       );
       readBytes += piece.readBytes;
@@ -85,7 +87,7 @@ export class ReplicaVerification {
   #verifyPiece(request: VerifySegmentRequest): VerifySegmentResponse {
     const { segmentId, diskId, from } = request;
     const segment = this.#segment(segmentId);
-    if (!isCopyOf(segment, diskId) || diskId !== this.#context.parts.self.diskId) {
+    if (!isCopyOf(segment, diskId) || diskId !== this.#context.self.diskId) {
       return { state: 'GONE', nextOffset: from, readBytes: 0, problem: '' };
     }
     return this.#verifyCopy(segment, request);
@@ -99,9 +101,9 @@ export class ReplicaVerification {
     segment: SealedSegment,
     { from }: Pick<VerifySegmentRequest, 'from'>,
   ): VerifySegmentResponse {
-    const { metrics, parts } = this.#context;
+    const { metrics, host } = this.#context;
     const { segmentId, baseOffset, endOffset } = segment;
-    const replica = parts.host.replica(segmentId);
+    const replica = host.replica(segmentId);
     const answer = { nextOffset: from, readBytes: 0, problem: '' };
     if (replica !== undefined && replica.damage !== null) {
       return { ...answer, state: 'DAMAGED', problem: replica.damage.message };

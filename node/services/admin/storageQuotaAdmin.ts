@@ -8,14 +8,16 @@ import { checkLeads } from '../../controller/checkLeads.ts';
 import type { ServerContext } from '../../server/serverContext.ts';
 import { callLeader, isLeaderless } from './leaderRequests.ts';
 
+type Context = ServerContext<'controller' | 'metadata' | 'rpc'>;
+
 const LEADER_TIMEOUT_MS = 6000;
 
 export class StorageQuotaAdmin {
-  readonly #context: ServerContext;
+  readonly #context: Context;
 
-  constructor(context: ServerContext) {
+  constructor(context: Context) {
     this.#context = context;
-    const { rpc, metadata, controller } = context.parts;
+    const { rpc, metadata, controller } = context;
     rpc.handle(APIS.ListStorageQuotas, async () => {
       await metadata.barrier();
       checkLeads(metadata);
@@ -25,7 +27,7 @@ export class StorageQuotaAdmin {
 
   /** @throws {WalrusError} INVALID_CONFIG, LIMIT_REACHED, FEATURE_UNAVAILABLE */
   async set({ prefix, limitBytes }: SetStorageQuotaRequest): Promise<void> {
-    const { metadata } = this.#context.parts;
+    const { metadata } = this.#context;
     await metadata.barrier();
     const result = await metadata.propose({ type: 'SetStorageQuota', prefix, limitBytes });
     if (!result.ok) throw new WalrusError(result.code, result.message);

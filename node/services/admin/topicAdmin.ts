@@ -31,16 +31,18 @@ import type { Router } from '../../log/router.ts';
 import { checkChanges } from './configChanges.ts';
 import type { ServerContext } from '../../server/serverContext.ts';
 
+type Context = ServerContext<'controller' | 'metadata' | 'rpc'>;
+
 const LEADER_TIMEOUT_MS = 6000;
 
 export class TopicAdmin {
-  readonly #context: ServerContext;
+  readonly #context: Context;
   readonly #router: Router;
 
-  constructor(context: ServerContext, router: Router) {
+  constructor(context: Context, router: Router) {
     this.#context = context;
     this.#router = router;
-    const { rpc, controller } = context.parts;
+    const { rpc, controller } = context;
     rpc.handle(APIS.CreateTopic, (request) => this.#createAsLeader(request));
     rpc.handle(APIS.AlterTopic, async ({ name = '', partitions = 0 }) => {
       await controller.topics.addPartitions(name, partitions);
@@ -116,7 +118,7 @@ export class TopicAdmin {
   }
 
   async #createAsLeader(request: CreateTopicRequest): Promise<CreateTopicResponse> {
-    const { controller } = this.#context.parts;
+    const { controller } = this.#context;
     const { name, partitions, ifNotExists, configs } = request;
     try {
       const replication = replicationOf(request);
@@ -187,7 +189,7 @@ export class TopicAdmin {
   }
 
   async #propose(command: Command): Promise<void> {
-    const result = await this.#context.parts.metadata.propose(command);
+    const result = await this.#context.metadata.propose(command);
     if (!result.ok) throwRejection(result);
   }
 
@@ -199,7 +201,7 @@ export class TopicAdmin {
     const { topicId } = await this.#router.findTopic(name);
     await this.#awaitCut(name);
     const command = { type: 'DeleteTopic', name, topicId } as const;
-    const result = await this.#context.parts.metadata.propose(command);
+    const result = await this.#context.metadata.propose(command);
     if (result.ok) return topicId;
     if (result.code === 'TOPIC_NOT_FOUND') throw topicNotFound(name);
     throw new WalrusError(result.code, result.message);
@@ -210,7 +212,7 @@ export class TopicAdmin {
     const {
       rpc,
       metadata: { state: metadata, leaderAddress },
-    } = this.#context.parts;
+    } = this.#context;
     const hasCuts =
       metadata.tiering.lastCut.index > 0 && isBackedUp(topicConfigsOf(metadata, name));
     if (hasCuts && leaderAddress !== null)

@@ -8,6 +8,8 @@ import { isListed } from '../../state/mutableMetadata.ts';
 import { remoteBytesOf } from '../../state/tiering/remoteLog.ts';
 import type { SegmentRecord } from '../../state/types.ts';
 
+type Context = ServerContext<'metadata' | 'rpc'>;
+
 /** A measurement is reused for a second, and for ten more per 100,000 segments. */
 const REUSE_MS = 1000;
 const REUSE_MS_PER_SEGMENT = 0.1;
@@ -24,25 +26,25 @@ export interface TopicSize {
 }
 
 export class TopicSizes {
-  readonly #context: ServerContext;
+  readonly #context: Context;
   #byTopicId: ReadonlyMap<number, number> | null = null;
   /** What leaders reported last. It stands in while one does not respond. */
   #reported: ReadonlyMap<SegmentId, number> = new Map();
   #measuring = Promise.resolve();
   #dueMs = -Infinity;
 
-  constructor(context: ServerContext) {
+  constructor(context: Context) {
     this.#context = context;
   }
 
   /** The topics that exist now. One that is newer than the measurement has size 0. */
   async all(): Promise<TopicSize[]> {
-    const { clock, parts } = this.#context;
+    const { clock, metadata } = this.#context;
     if (clock.monotonicMs() >= this.#dueMs) this.#measuring = this.#measure();
     await (this.#byTopicId === null
       ? this.#measuring
       : within(clock, WAIT_MS_MAX, this.#measuring));
-    return [...parts.metadata.state.topics.values()].map(({ name, topicId, partitions }) => ({
+    return [...metadata.state.topics.values()].map(({ name, topicId, partitions }) => ({
       topic: name,
       topicId,
       sizeBytes: this.#byTopicId?.get(topicId) ?? 0,
@@ -52,8 +54,8 @@ export class TopicSizes {
 
   async #measure(): Promise<void> {
     this.#dueMs = Infinity;
-    const { clock, parts } = this.#context;
-    const metadata = parts.metadata.state;
+    const { clock, rpc } = this.#context;
+    const metadata = this.#context.metadata.state;
     const sizes = new Map<number, number>();
     const add = (topicId: number, sizeBytes: number): void =>
       void sizes.set(topicId, (sizes.get(topicId) ?? 0) + sizeBytes);
@@ -65,7 +67,7 @@ export class TopicSizes {
       else add(topicId, segment.sizeBytes);
     };
     await inTurns(clock, visitEach(metadata.segments.values(), visit));
-    const reported = new Map(await committedSizes(parts.rpc, metadata, [...unsized.keys()]));
+    const reported = new Map(await committedSizes(rpc, metadata, [...unsized.keys()]));
     for (const [{ segmentId }, topicId] of unsized) {
       const sizeBytes = reported.get(segmentId) ?? this.#reported.get(segmentId) ?? 0;
       reported.set(segmentId, sizeBytes);

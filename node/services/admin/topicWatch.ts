@@ -5,20 +5,22 @@ import type { MetadataChange } from '../../state/change.ts';
 import type { Reservation } from '../../log/read/responseBudget.ts';
 import type { ServerContext } from '../../server/serverContext.ts';
 
+type Context = ServerContext<'metadata'>;
+
 /** The longest time that a request waits, whatever it asks for. */
 const WAIT_MS_MAX = 60_000;
 
 export class TopicWatch {
-  readonly #context: ServerContext;
+  readonly #context: Context;
   /** When each topic was changed last, as far as that was after `#since`. */
   readonly #changedAt = new Map<string, LogIndex>();
   /** Earlier changes are not known here. */
   #since: LogIndex;
   readonly #waiting = new Map<string, Set<() => void>>();
 
-  constructor(context: ServerContext) {
+  constructor(context: Context) {
     this.#context = context;
-    const { metadata } = context.parts;
+    const { metadata } = context;
     this.#since = metadata.state.lastApplied;
     metadata.onApplied((change) => this.#onApplied(change));
   }
@@ -26,9 +28,9 @@ export class TopicWatch {
   /** Resolves once the topic has changed, the time is over, or the connection ends. */
   async changed(request: AwaitTopicRequest, reservation: Reservation): Promise<void> {
     const { topic, metadataEpoch, maxWaitMs } = request;
-    const { clock, parts } = this.#context;
+    const { clock, metadata } = this.#context;
     const changedAt = this.#changedAt.get(topic) ?? this.#since;
-    const isThere = parts.metadata.state.topics.has(topic);
+    const isThere = metadata.state.topics.has(topic);
     if (!isThere || changedAt > metadataEpoch) return;
     await reservation.until(clock, Math.min(maxWaitMs, WAIT_MS_MAX), (wake) => {
       const waiting = this.#waiting.get(topic) ?? new Set();
@@ -48,7 +50,7 @@ export class TopicWatch {
       return;
     }
     for (const topic of topics) {
-      if (this.#context.parts.metadata.state.topics.has(topic)) this.#changedAt.set(topic, index);
+      if (this.#context.metadata.state.topics.has(topic)) this.#changedAt.set(topic, index);
       else this.#changedAt.delete(topic);
       this.#wake(topic);
     }

@@ -14,6 +14,8 @@ import { findProblem } from '../../state/schemas/checks.ts';
 import type { Schemas } from '../../state/schemas/schemaTable.ts';
 import type { Metadata } from '../../state/types.ts';
 
+type Context = ServerContext<'metadata'>;
+
 /** Requests within this time share one read barrier. */
 const BARRIER_INTERVAL_MS = 2;
 /** Clients give up after about a minute. */
@@ -28,19 +30,19 @@ const PAUSE_MS_MAX = 250;
 const ATTEMPT_COUNT_MAX = 100;
 
 export class RegistryBackend {
-  readonly #context: ServerContext;
+  readonly #context: Context;
   readonly #barrier: PacedBarrier;
   readonly #clients = new KeyedSemaphore(1);
   readonly #engineTurns = new KeyedSemaphore(1);
   readonly #listers = new KeyedSemaphore(1);
   readonly #subjects = new KeyedSemaphore(1);
 
-  constructor(context: ServerContext) {
+  constructor(context: Context) {
     this.#context = context;
     this.#barrier = new PacedBarrier({
       clock: context.clock,
       intervalMs: BARRIER_INTERVAL_MS,
-      barrier: () => context.parts.metadata.barrier(),
+      barrier: () => context.metadata.barrier(),
     });
   }
 
@@ -49,7 +51,7 @@ export class RegistryBackend {
   }
 
   get metadata(): Metadata {
-    return this.#context.parts.metadata.state;
+    return this.#context.metadata.state;
   }
 
   /** Read it again after each await: a snapshot replaces it. */
@@ -131,7 +133,7 @@ export class RegistryBackend {
   ): Promise<ApplyValue> {
     const problem = command.type === 'AlterSubject' ? findProblem(this.metadata, command) : null;
     if (problem !== null) throw problem;
-    const result = await this.#context.parts.metadata.propose(command);
+    const result = await this.#context.metadata.propose(command);
     if (!result.ok) throw new WalrusError(result.code, result.message);
     return result.value;
   }

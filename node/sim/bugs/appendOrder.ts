@@ -83,7 +83,7 @@ export const APPEND_ORDER_BUGS: readonly PlantedBug[] = [
     changes: [
       {
         file: 'node/services/topicView.ts',
-        find: 'advertisedLeaderOf(segment, context.parts)',
+        find: 'advertisedLeaderOf(segment, context)',
         replace: 'segment.leader.nodeId',
       },
     ],

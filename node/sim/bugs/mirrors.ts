@@ -20,7 +20,7 @@ export const MIRROR_BUGS: readonly PlantedBug[] = [
         file: APPENDER,
         find: 'const admitted = admitMirrored(',
         replace:
-          'const led = this.#context.parts.segments.leaders().findLast(({ segment }) => ' +
+          'const led = this.#context.segments.leaders().findLast(({ segment }) => ' +
           'segment.topic === request.topic && segment.partition === request.partition); if (led' +
           ' && led.tail !== Number(new DataView(batches.buffer, ' +
           "batches.byteOffset).getBigInt64(0))) throw new WalrusError('CONFLICT', 'Not the " +

@@ -73,7 +73,7 @@ async function findingsByNode(cluster: SimCluster): Promise<Map<number, Finding[
   const asked = cluster.machines.map(async (machine) => {
     const { nodeId, clock, parts } = machine;
     if (clock === null || parts === null) return;
-    const findings = diagnose((await healthOf({ clock, parts })).facts);
+    const findings = diagnose((await healthOf({ clock, ...parts })).facts);
     for (const { severity, what } of findings)
       cluster.trace(machine, `doctor: ${severity}: ${what}`);
     found.set(nodeId, findings);

@@ -104,7 +104,7 @@ function exists({ disks }: IndexedMetadata, { diskId }: ReplicaPlace): boolean {
 async function wrongSignal(cluster: SimCluster): Promise<string | null> {
   const { clock, parts } = metadataLeader(cluster) ?? {};
   if (!clock || !parts) return 'the metadata has no leader';
-  const { status, facts } = await healthOf({ clock, parts });
+  const { status, facts } = await healthOf({ clock, ...parts });
   const gauges = await clusterCountsOf(parts, clock.wallMs());
   const truth = truthOf(cluster);
   const findings = diagnose(facts).map((one) => `${one.severity} ${one.what}`);

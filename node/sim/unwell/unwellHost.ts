@@ -107,7 +107,7 @@ async function checkDiagnosis(cluster: SimCluster, victim: Machine, fault: strin
   );
   for (let count = 0; count < DOCTOR_COUNT_MAX; count += 1) {
     const { clock, parts } = metadataLeader(cluster) ?? {};
-    const health = clock && parts && (await cluster.settled(healthOf({ clock, parts })));
+    const health = clock && parts && (await cluster.settled(healthOf({ clock, ...parts })));
     const findings = health ? diagnose(health.facts) : [];
     if (findings.some(({ what }) => naming.test(what))) return;
     await cluster.run(LATENCY_MS_MAX);
