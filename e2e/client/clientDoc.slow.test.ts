@@ -51,7 +51,7 @@ test.each(examples().map((example, index) => [index + 1, example] as const))(
     const [address = ''] = cluster.addresses;
     fs.writeFileSync(
       file,
-      source.replace('walrus/client', ENTRY).replaceAll('127.0.0.1:9091', address),
+      source.replace('walrus-client', ENTRY).replaceAll('127.0.0.1:9091', address),
     );
     const { stdout } = await promisify(execFile)(process.execPath, [file], { cwd: folder });
     expect(stdout).toBe(output);

@@ -1,6 +1,6 @@
 /**
  * `npm run e2e:examples`: runs examples/, the test of docs/testing-applications.md, and a smoke
- * test on Bun and Deno, against the packed tarball and outside of the checkout. Linux only.
+ * test on Bun and Deno, against the packed tarballs and outside of the checkout. Linux only.
  */
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
@@ -8,6 +8,7 @@ import os from 'node:os';
 import path from 'node:path';
 import process from 'node:process';
 import { messageOf } from '../../base/errors.ts';
+import { CLIENT } from '../../scripts/release/clientPackage.ts';
 import { EMBEDDED } from '../../scripts/release/embeddedPackage.ts';
 import { packLibrary } from '../../scripts/release/libraryPackage.ts';
 import { run } from '../../scripts/tools/commands.ts';
@@ -23,7 +24,7 @@ const PUBLISHED_BEFORE = '2026-12-30';
 
 const SMOKE_TEST = `
 import assert from 'node:assert/strict';
-import { connect } from 'walrus/client';
+import { connect } from 'walrus-client';
 import { startCluster } from 'walrus/testing';
 
 const users = [{ name: 'ann', password: 'secret' }];
@@ -70,8 +71,8 @@ async function install(folder: string): Promise<{ tools: string; project: string
     ...packages,
   );
   const tarball = await pack(folder);
-  const engine = await packLibrary(EMBEDDED, tarball, folder);
-  const project = await installInProject(path.join(tools, 'project'), tarball, engine);
+  const libraries = await Promise.all([CLIENT, EMBEDDED].map((each) => packLibrary(each, folder)));
+  const project = await installInProject(path.join(tools, 'project'), tarball, ...libraries);
   const filter = (file: string): boolean => path.basename(file) !== 'node_modules';
   fs.cpSync(path.join(ROOT, 'examples'), project, { recursive: true, filter });
   const [, guide = ''] = /```js\n([^]*?)```/.exec(read('docs/testing-applications.md')) ?? [];

@@ -9,6 +9,7 @@ const MANUALS = ['client', 'embedded'];
 const ADDRESS = '127.0.0.1:9091';
 
 interface Example {
+  readonly manual: string;
   readonly name: string;
   readonly source: string;
   readonly output: string;
@@ -19,7 +20,7 @@ const EXAMPLES: readonly Example[] = MANUALS.flatMap((manual) => {
   const text = fs.readFileSync(path.join(ROOT, 'docs', `${manual}.md`), 'utf8');
   const pairs = text.matchAll(/```ts\n([^]*?)```\n+It prints:\n+```\n([^]*?)```/g);
   return [...pairs].map(([, source = '', output = ''], index) => {
-    return { name: `${manual}-${index + 1}`, source, output };
+    return { manual, name: `${manual}-${index + 1}`, source, output };
   });
 });
 
@@ -32,21 +33,23 @@ const STRICT =
 const RESOLUTIONS = ['--module nodenext', '--module esnext --moduleResolution bundler'];
 
 /**
- * Compiles all examples, for each way in which compilers look for packages, and runs what comes of
- * it.
+ * Compiles a manual's examples, for each way in which compilers look for packages, and runs what
+ * comes of it.
  */
-export async function runTypeScript(user: User, address: string): Promise<void> {
-  assert(EXAMPLES.length > MANUALS.length, 'the manuals have examples');
-  for (const example of EXAMPLES) write(user, `${example.name}.mts`, example, address);
+export async function runTypeScript(user: User, address: string, manual: string): Promise<void> {
+  const examples = EXAMPLES.filter((example) => example.manual === manual);
+  assert(examples.length > 0, 'the manual has examples');
+  for (const example of examples) write(user, `${example.name}.mts`, example, address);
   const tsc = path.join(ROOT, 'node_modules', '@typescript', 'native', 'bin', 'tsc');
   for (const resolution of RESOLUTIONS) await user.run(`node ${tsc} ${STRICT} ${resolution} *.mts`);
-  for (const example of EXAMPLES) await run(user, example);
+  for (const example of examples) await run(user, example);
 }
 
-/** Runs the first example of each manual as it stands there: it has no types. */
+/** Runs the first example of each manual, which has no types, with only the full package. */
 export async function runJavaScript(user: User, address: string): Promise<void> {
   for (const example of EXAMPLES.filter(({ name }) => name.endsWith('-1'))) {
-    write(user, `${example.name}.mjs`, example, address);
+    const source = example.source.replace('walrus-client', 'walrus/client');
+    write(user, `${example.name}.mjs`, { ...example, source }, address);
     await run(user, example);
   }
 }

@@ -10,6 +10,8 @@ import path from 'node:path';
 import process from 'node:process';
 import { messageOf } from '../../base/errors.ts';
 import { SOFTWARE_VERSION } from '../../base/version.ts';
+import { CLIENT } from '../../scripts/release/clientPackage.ts';
+import { packLibrary } from '../../scripts/release/libraryPackage.ts';
 import { useBuildTools } from './buildTools.ts';
 import { runJavaScript, runTypeScript } from './examples.ts';
 import {
@@ -44,6 +46,8 @@ interface Installed {
   /** Projects that have it. */
   readonly fromGit: string;
   readonly fromFile: string;
+  /** A project that has only `walrus-client`. */
+  readonly withClient: string;
   /** Where programs are. */
   readonly oldNode: string;
   readonly globalBin: string;
@@ -58,7 +62,9 @@ async function installAll(folder: string): Promise<Installed> {
   const git = step('installed from git', installInProject(at('git'), GIT_SOURCE));
   const others = async (): Promise<Omit<Installed, 'fromGit'>> => {
     const file = await step('packed', pack(folder));
+    const client = await packLibrary(CLIENT, folder);
     return {
+      withClient: await step('installed the client', installInProject(at('client'), client)),
       fromFile: await step('installed from the file', installInProject(at('file'), file)),
       oldNode: await step('the oldest Node.js', installNode(at('node'), oldestNode())),
       globalBin: await step('installed globally', installGlobally(at('global'), file)),
@@ -71,7 +77,7 @@ async function installAll(folder: string): Promise<Installed> {
 
 async function main(folder: string): Promise<void> {
   await step('the unrelated package on npm', avoidNamesake(path.join(folder, 'namesake')));
-  const { fromGit, fromFile, oldNode, globalBin } = await installAll(folder);
+  const { fromGit, fromFile, withClient, oldNode, globalBin } = await installAll(folder);
   const ourNode = path.dirname(process.execPath);
   const anywhere = new User(folder, ourNode, globalBin);
   assert.equal(await anywhere.run('walrus --version'), `walrus ${SOFTWARE_VERSION}\n`);
@@ -87,7 +93,8 @@ async function main(folder: string): Promise<void> {
   await step(
     'the main job, installed from the file, with the oldest Node.js',
     doMainJob(user, async (_, address) => {
-      await runTypeScript(user, address);
+      await runTypeScript(new User(withClient, oldNode), address, 'client');
+      await runTypeScript(user, address, 'embedded');
       await step('esbuild and Jest', useBuildTools(user));
     }),
   );

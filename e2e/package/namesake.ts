@@ -51,7 +51,7 @@ async function followManual(shell: Shell): Promise<void> {
 
   const inProject = `mkdir project; cp walrus-VERSION.tgz project; cd project
     echo {} > package.json
-    ${documented(/^npm install \.\/.*/m)}
+    ${documented(/^npm install --save-dev \.\/.*/m)}
     npm update
     ${npx} consume --json --from 3`;
   assert.equal(await shell(inProject), 'ours consume --json --from 3');

@@ -110,7 +110,7 @@ test('every command of the tour prints what the page says', () => {
 
 test('the program stops on Ctrl-C, and its group resumes after the last record', async () => {
   const library = pathToFileURL(path.join(ROOT, 'client/index.ts')).href;
-  const program = atOurPorts(/```js\n(.*?)```/s.exec(PAGE)![1]!).replace('walrus/client', library);
+  const program = atOurPorts(/```js\n(.*?)```/s.exec(PAGE)![1]!).replace('walrus-client', library);
   for (const line of ['0 three walruses', '1 three walruses']) {
     const child = spawn(process.execPath, ['--input-type=module', '--eval', program], {
       stdio: ['ignore', 'pipe', 'inherit'],

@@ -1,7 +1,7 @@
 // Usage: node counter.mjs ADDRESS[,ADDRESS...]
 // Counts the records of each partition of "orders" exactly once, in the compacted topic "counts".
 // Run as many instances as you like, and kill them at any time.
-import { connect } from 'walrus/client';
+import { connect } from 'walrus-client';
 
 // After a crash, the next owner of a partition may have to wait this long for the open transaction.
 const TRANSACTION_TIMEOUT_MS = 10_000;

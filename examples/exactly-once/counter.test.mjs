@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import { connect } from 'walrus/client';
+import { connect } from 'walrus-client';
 import { startCluster } from 'walrus/testing';
 
 const COUNTER = fileURLToPath(new URL('counter.mjs', import.meta.url));

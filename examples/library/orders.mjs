@@ -1,4 +1,4 @@
-import { json } from 'walrus/client';
+import { json } from 'walrus-client';
 
 const topic = 'orders';
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { connect } from 'walrus/client';
+import { connect } from 'walrus-client';
 import { startCluster } from 'walrus/testing';
 import { placeOrder, totals } from './orders.mjs';
 

@@ -2,7 +2,7 @@
 // Moves the rows of the table "outbox" to the topic "payments". Further instances are standbys.
 import { setTimeout as sleep } from 'node:timers/promises';
 import pg from 'pg';
-import { connect, json } from 'walrus/client';
+import { connect, json } from 'walrus-client';
 
 const RELAY_LOCK = 1;
 

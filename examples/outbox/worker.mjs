@@ -1,7 +1,7 @@
 // Usage: node worker.mjs ADDRESS[,ADDRESS...] DATABASE_URL
 // Adds each payment to its account's statement: once, and in order.
 import pg from 'pg';
-import { connect, json, utf8 } from 'walrus/client';
+import { connect, json, utf8 } from 'walrus-client';
 
 const database = new pg.Pool({ connectionString: process.argv[3] });
 await using client = await connect({ addresses: process.argv[2].split(',') });

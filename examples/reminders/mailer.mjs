@@ -1,7 +1,7 @@
 // Usage: node mailer.mjs ADDRESS[,ADDRESS...]
 // Prints each reminder when it is due. Run as many instances as you like.
 import { promisify } from 'node:util';
-import { connect } from 'walrus/client';
+import { connect } from 'walrus-client';
 import { openQueue } from './reminders.mjs';
 
 // A job is done when its handler returns, so the handler waits for its output.

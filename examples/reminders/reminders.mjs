@@ -1,5 +1,5 @@
 // Reminders that can be moved and cancelled. The key of a job is its appointment.
-import { json, utf8 } from 'walrus/client';
+import { json, utf8 } from 'walrus-client';
 
 const TOPIC = 'reminders';
 

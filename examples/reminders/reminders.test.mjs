@@ -5,7 +5,7 @@ import { createInterface } from 'node:readline';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import { connect } from 'walrus/client';
+import { connect } from 'walrus-client';
 import { startCluster } from 'walrus/testing';
 import { openQueue, openReminders } from './reminders.mjs';
 

@@ -3,7 +3,7 @@
 // Delivery is at least once: a crash or a timeout before a commit repeats the last batch.
 import { createServer } from 'node:http';
 import { buffer } from 'node:stream/consumers';
-import { connect } from 'walrus/client';
+import { connect } from 'walrus-client';
 import { openStore } from 'walrus-embedded';
 
 // Below the cluster's limit, because an event that it rejects would block all later ones.

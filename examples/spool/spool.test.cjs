@@ -4,7 +4,7 @@ const fs = require('node:fs');
 const os = require('node:os');
 const path = require('node:path');
 const { setTimeout: sleep } = require('node:timers/promises');
-const { connect } = require('walrus/client');
+const { connect } = require('walrus-client');
 const { startCluster } = require('walrus/testing');
 const { openStore } = require('walrus-embedded');
 

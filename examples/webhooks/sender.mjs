@@ -1,7 +1,7 @@
 // Usage: node sender.mjs ADDRESS[,ADDRESS...]
 // Posts the events in the topic "webhooks" to their URLs. The key of an event is its customer, and
 // each customer gets its events in order. Run as many instances as you like.
-import { connect, json } from 'walrus/client';
+import { connect, json } from 'walrus-client';
 
 const client = await connect({ addresses: process.argv[2].split(',') });
 const queue = await client.queue({

@@ -6,7 +6,7 @@ import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import { connect, json } from 'walrus/client';
+import { connect, json } from 'walrus-client';
 import { startCluster } from 'walrus/testing';
 
 const SENDER = fileURLToPath(new URL('sender.mjs', import.meta.url));

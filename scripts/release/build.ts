@@ -34,8 +34,8 @@ export async function build(release: Release, repository: string, tools: Tools):
   fs.mkdirSync(folder);
 
   log('building the npm tarballs');
-  const tarball = await pack(folder);
-  for (const library of [CLIENT, EMBEDDED]) await packLibrary(library, tarball, work);
+  await pack(folder);
+  for (const library of [CLIENT, EMBEDDED]) await packLibrary(library, folder);
 
   log(`building the image ${name}`);
   await buildImage({ root, base: await pinnedBase(), version, name, out: files.image });

@@ -4,8 +4,8 @@ import { installLibrary, type Library } from './libraryPackage.ts';
 
 const README = `# walrus-client
 
-The TypeScript client of Walrus, without the server. Its API is that of \`walrus/client\`, which
-\`docs/client.md\` in the Walrus repository describes.
+The TypeScript client of Walrus, without the server. \`docs/client.md\` in the Walrus repository
+describes it.
 
 \`\`\`js
 import { connect } from 'walrus-client';

@@ -3,11 +3,13 @@ import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import path from 'node:path';
 import zlib from 'node:zlib';
-import { untar } from '../image/untar.ts';
-import { run } from '../tools/commands.ts';
+import { encodeUtf8 } from '../../base/binary/bytes.ts';
+import { tar } from '../../base/binary/tar.ts';
+import { SOFTWARE_VERSION } from '../../base/version.ts';
 import { User } from '../tools/installedCli.ts';
 import { installInProject } from '../tools/installs.ts';
 
+const ROOT = path.resolve(import.meta.dirname, '..', '..');
 const RELATIVE_IMPORT = /\b(?:from|import) ?\(?['"](\.{1,2}\/[^'"\n]+)\.js['"]/g;
 
 export interface Library {
@@ -26,39 +28,35 @@ export interface Library {
   readonly program: string;
 }
 
-/** Packs it from the full package's tarball, into the same folder. @returns The new tarball. */
-export async function packLibrary(
-  library: Library,
-  tarball: string,
-  work: string,
-): Promise<string> {
-  const entries = await untar(zlib.gunzipSync(fs.readFileSync(tarball)));
-  const read = (name: string): string => {
-    const entry = entries.find((each) => each.path === `package/${name}`);
-    assert.ok(entry !== undefined, `The package lacks ${name}`);
-    return entry.content.toString();
-  };
-  const cwd = fs.mkdtempSync(path.join(work, 'library-'));
-  const write = (name: string, content: string): void => {
-    fs.mkdirSync(path.dirname(path.join(cwd, name)), { recursive: true });
-    fs.writeFileSync(path.join(cwd, name), content);
-  };
-  for (const name of [
+/** Packs it from the compiled code in `dist/`, into a folder. @returns The tarball. */
+export async function packLibrary(library: Library, folder: string): Promise<string> {
+  const copied = [
     'LICENSE',
     'NOTICE',
     `${library.entry}.cjs`,
-    ...imported(read, library.entry, '.js'),
-    ...imported(read, library.entry, '.d.ts'),
-  ])
-    write(name, read(name));
-  write('README.md', library.readme);
-  write('package.json', manifestOf(library, read('package.json')));
-  const folder = path.resolve(path.dirname(tarball));
-  const name = await run('npm', ['pack', '--silent', '--pack-destination', folder], { cwd });
-  return path.join(folder, name.trim());
+    ...imported(library.entry, '.js'),
+    ...imported(library.entry, '.d.ts'),
+  ];
+  const files = {
+    'package.json': manifestOf(library, read('package.json')),
+    'README.md': library.readme,
+    ...Object.fromEntries(copied.map((name) => [name, read(name)])),
+  };
+  const archive = await tar(
+    Object.entries(files).map(([name, text]) => {
+      return { type: 'file', path: `package/${name}`, mode: 0o644, content: encodeUtf8(text) };
+    }),
+  );
+  const tarball = path.resolve(folder, `walrus-${library.subpath}-${SOFTWARE_VERSION}.tgz`);
+  fs.writeFileSync(tarball, zlib.gzipSync(archive));
+  return tarball;
 }
 
-function imported(read: (name: string) => string, entry: string, extension: string): Set<string> {
+function read(name: string): string {
+  return fs.readFileSync(path.join(ROOT, name), 'utf8');
+}
+
+function imported(entry: string, extension: string): Set<string> {
   const names = new Set([entry + extension]);
   for (const name of names) {
     for (const [, relative = ''] of read(name).matchAll(RELATIVE_IMPORT)) {
@@ -103,7 +101,7 @@ export async function installLibrary(
     .reduce((sum, { parentPath, name }) => sum + fs.statSync(path.join(parentPath, name)).size, 0);
   assert.ok(sizeBytes <= library.installedBytesMax, `${tarball} installs ${sizeBytes} bytes`);
   fs.writeFileSync(path.join(folder, 'program.mts'), library.program);
-  const tsc = path.resolve(import.meta.dirname, '../../node_modules/@typescript/native/bin/tsc');
+  const tsc = path.join(ROOT, 'node_modules/@typescript/native/bin/tsc');
   await user.run(`node ${tsc} --strict --module nodenext --target es2022 --lib es2022 program.mts`);
   const removeOptional = (): void => {
     for (const name of library.optional) fs.rmSync(path.join(modules, name), { recursive: true });

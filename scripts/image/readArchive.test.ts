@@ -8,7 +8,6 @@ import { gzipSync } from 'node:zlib';
 import { packTar } from 'modern-tar';
 import { writeArchive } from './archive.ts';
 import type { ArchiveOptions } from './archive.ts';
-import { differences } from './compareImages.ts';
 import { readArchive } from './readArchive.ts';
 import type { ArchivedImage } from './readArchive.ts';
 import { tar } from '../../base/binary/tar.ts';
@@ -17,7 +16,7 @@ import { untar } from './untar.ts';
 
 let dir: string;
 beforeAll(() => {
-  dir = fs.mkdtempSync(path.join(os.tmpdir(), 'walrus-compare-'));
+  dir = fs.mkdtempSync(path.join(os.tmpdir(), 'walrus-archive-'));
 });
 afterAll(() => fs.rmSync(dir, { recursive: true }));
 
@@ -69,33 +68,6 @@ describe('untar()', () => {
   });
 });
 
-describe('differences()', () => {
-  test('ignores the number and order of layers', async () => {
-    const layers = ENTRIES.map((entry) => [entry]).reverse();
-    expect(differences(await image(), await image({ layers }))).toEqual([]);
-  });
-
-  const cases: [string, Partial<ArchiveOptions>, string][] = [
-    ['a mode', withEntries(file('bin/run', 'run', 0o700)), '/bin/run: file 0755'],
-    ['an owner', withEntries(file('bin/run', 'run', 0o755, 7)), '| file 0755 7:7 3 bytes'],
-    ['a content', withEntries(file('bin/run', 'ran', 0o755)), '/bin/run: file 0755'],
-    ['a target', withEntries({ type: 'link', path: 'bin/link', target: '/a' }), 'to run | symlink'],
-    ['a type', withEntries(file('bin/link', 'run')), 'symlink 0:0 to run | file 0644'],
-    ['a file', withEntries(file('more', '')), '/more: none | file 0644'],
-    ['a user', { config: { ...CONFIG, User: '0' } }, 'user: "1:1" | "0"'],
-    ['an entry point', { config: { ...CONFIG, Entrypoint: [] } }, 'entry point: '],
-    ['an environment', { config: { ...CONFIG, Env: [] } }, 'environment: ["A=1"] | []'],
-    ['a label', { config: { ...CONFIG, Labels: {} } }, 'labels: '],
-    ['a port', { config: { ...CONFIG, ExposedPorts: { '1/tcp': {} } } }, 'ports: [] | ["1/tcp"]'],
-    ['a directory', { config: { ...CONFIG, WorkingDir: '/bin' } }, 'directory: "/" | "/bin"'],
-    ['a platform', { cpu: 'arm64' }, 'platform: "linux/amd64" | "linux/arm64"'],
-  ];
-  test.each(cases)('reports %s', async (_, changed, line) => {
-    const told = differences(await image(), await image(changed));
-    expect(told).toEqual([expect.stringContaining(line)]);
-  });
-});
-
 describe('readArchive()', () => {
   type Stored = { mediaType: string; digest: string; platform: object | undefined };
   const OCI = 'application/vnd.oci.image';
@@ -130,7 +102,8 @@ describe('readArchive()', () => {
   test('reads the archives of container engines', async () => {
     const images = await readArchive(await engineArchive());
     expect(images).toHaveLength(1);
-    expect(differences(images[0]!, await image())).toEqual([]);
+    expect(images[0]?.files).toEqual((await image()).files);
+    expect(images[0]).toMatchObject({ config: CONFIG });
   });
 
   test('rejects a blob that does not match its digest', async () => {
