@@ -156,9 +156,7 @@ export class Client {
   /** Producers that are created together, such as one for each partition, share the requests. */
   #lookUp(topic: string): Promise<TopicFacts> {
     if (this.#lookUps.size === 0) void Promise.resolve().then(() => this.#lookUps.clear());
-    const facts = this.#lookUps.get(topic) ?? this.#requestFacts(topic);
-    this.#lookUps.set(topic, facts);
-    return facts;
+    return this.#lookUps.getOrInsertComputed(topic, () => this.#requestFacts(topic));
   }
 
   async #requestFacts(topic: string): Promise<TopicFacts> {

@@ -22,9 +22,11 @@ export class KeyedSemaphore {
   }
 
   request(key = ''): Permit {
-    const queue: Queue = this.#queues.get(key) ?? { holders: new Set(), waiters: new Set() };
+    const queue: Queue = this.#queues.getOrInsertComputed(key, () => ({
+      holders: new Set(),
+      waiters: new Set(),
+    }));
     const { holders, waiters } = queue;
-    this.#queues.set(key, queue);
     const { promise: granted, resolve } = Promise.withResolvers<undefined>();
     const grant = (): void => {
       waiters.delete(grant);

@@ -39,9 +39,7 @@ export function parseExactly(text: string): unknown {
 }
 
 function spellingsIn(holder: object): Map<string, string> {
-  const own = spellings.get(holder) ?? new Map<string, string>();
-  spellings.set(holder, own);
-  return own;
+  return spellings.getOrInsertComputed(holder, () => new Map<string, string>());
 }
 
 /** Whether JSON has a number that would be written differently. */

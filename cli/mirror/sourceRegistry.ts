@@ -78,11 +78,8 @@ export function openSourceRegistry(
 function connect(url: URL, current: () => Options, signal: AbortSignal): RegistryClient {
   credentialsOf(url, current());
   const secured = new WeakMap<Options, ConnectionOptions>();
-  const tlsOf = (options: Options): ConnectionOptions => {
-    const tls = secured.get(options) ?? tlsOptionsOf(withoutPrefix(options));
-    secured.set(options, tls);
-    return tls;
-  };
+  const tlsOf = (options: Options): ConnectionOptions =>
+    secured.getOrInsertComputed(options, () => tlsOptionsOf(withoutPrefix(options)));
   return httpRegistry({
     url,
     signal,

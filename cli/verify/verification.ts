@@ -122,9 +122,9 @@ export class Verification {
         else await this.#countOpen(name, partition, segment);
         for (const { nodeId, diskId } of segment.state === 'SEALED' ? segment.ensemble : []) {
           const otherCopies = segment.ensemble.length - 1;
-          const copies = byNode.get(nodeId) ?? [];
-          copies.push({ topic: name, partition, segment, nodeId, diskId, otherCopies });
-          byNode.set(nodeId, copies);
+          byNode
+            .getOrInsertComputed(nodeId, () => [])
+            .push({ topic: name, partition, segment, nodeId, diskId, otherCopies });
         }
       }
     }

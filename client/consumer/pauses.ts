@@ -16,12 +16,14 @@ export class Pauses {
   readonly #deferrals = new Map<string, number>();
 
   set({ topic, partition }: PartitionSelector, isPaused: boolean): void {
-    const entry = this.#topics.get(topic) ?? { isPaused: false, partitions: new Map() };
+    const entry = this.#topics.getOrInsertComputed(topic, () => ({
+      isPaused: false,
+      partitions: new Map(),
+    }));
     if (partition === undefined) {
       entry.isPaused = isPaused;
       entry.partitions.clear();
     } else entry.partitions.set(partition, isPaused);
-    this.#topics.set(topic, entry);
   }
 
   /** Whether the program has paused a partition. */

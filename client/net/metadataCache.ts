@@ -122,12 +122,9 @@ export class MetadataCache {
 
   /** Asks a node for the topic. Simultaneous requests for the same topic share one answer. */
   async refresh(name: string): Promise<TopicInfo> {
-    let asking = this.#asking.get(name);
-    if (asking === undefined) {
-      asking = this.#ask(name).finally(() => this.#asking.delete(name));
-      this.#asking.set(name, asking);
-    }
-    return await asking;
+    return await this.#asking.getOrInsertComputed(name, () =>
+      this.#ask(name).finally(() => this.#asking.delete(name)),
+    );
   }
 
   async #ask(name: string): Promise<TopicInfo> {

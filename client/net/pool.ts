@@ -156,11 +156,10 @@ export class ConnectionPool {
 
   /** For requests that must not wait behind a connection's transfers. It ends with that one. */
   sideOf(main: Connection): SideConnection {
-    const side =
-      this.#sides.get(main) ??
-      new SideConnection(this.#world.clock, main, () => this.#openSide(main.address));
-    this.#sides.set(main, side);
-    return side;
+    return this.#sides.getOrInsertComputed(
+      main,
+      () => new SideConnection(this.#world.clock, main, () => this.#openSide(main.address)),
+    );
   }
 
   #openSide(address: string): Connection {

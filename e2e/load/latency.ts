@@ -51,9 +51,7 @@ export function latencyOf(samples: readonly Sample[], { fromMs, toMs }: Window):
 export function longestPauseMs(samples: readonly Sample[], { fromMs, toMs }: Window): number {
   const byWriter = new Map<number, number[]>();
   for (const { writer, sentMs, tookMs } of samples) {
-    const times = byWriter.get(writer) ?? [];
-    times.push(sentMs + tookMs);
-    byWriter.set(writer, times);
+    byWriter.getOrInsertComputed(writer, () => []).push(sentMs + tookMs);
   }
   let longest = 0;
   for (const times of byWriter.values()) {

@@ -117,11 +117,10 @@ export class Brokers {
     if (this.#isClosed) throw new WalrusError('SHUTTING_DOWN', 'The source is closed');
     this.#dropStale();
     const key = `${purpose} ${address}`;
-    const pool = this.#pools.get(key) ?? {
+    const pool = this.#pools.getOrInsertComputed(key, () => ({
       members: new Set<Pooled>(),
       throttle: { untilMs: -Infinity },
-    };
-    this.#pools.set(key, pool);
+    }));
     const idle = [...pool.members].find(({ idleSinceMs }) => idleSinceMs !== Infinity);
     const pooled = idle ?? this.#connect(address, pool);
     pooled.idleSinceMs = Infinity;

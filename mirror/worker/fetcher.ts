@@ -75,13 +75,12 @@ export class SourceFetcher {
     const { hasBacklog, led } = fetch;
     if (hasBacklog) this.#turn = (this.#turn + 1) % BACKLOG_LANES;
     const key = led.leaderId * (BACKLOG_LANES + 1) + (hasBacklog ? this.#turn : BACKLOG_LANES);
-    const lane = this.#lanes.get(key) ?? {
+    const lane = this.#lanes.getOrInsertComputed(key, () => ({
       hasBacklog,
       waiting: new Set(),
       isBusy: false,
       startedAtMs: 0,
-    };
-    this.#lanes.set(key, lane);
+    }));
     this.#wake();
     return new Promise((resolve, reject) => lane.waiting.add({ fetch, resolve, reject }));
   }

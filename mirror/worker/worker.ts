@@ -234,8 +234,10 @@ export class MirrorWorker {
     let ownCount = 0;
     let allCount = 0;
     for (const topic of topics) {
-      const copies = this.#copies.get(topic) ?? new Map<number, PartitionCopier>();
-      this.#copies.set(topic, copies);
+      const copies = this.#copies.getOrInsertComputed(
+        topic,
+        () => new Map<number, PartitionCopier>(),
+      );
       const first =
         (workerIndex + partitionOf(encodeUtf8(topic.listed.topic), workerCount)) % workerCount;
       for (

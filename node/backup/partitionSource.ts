@@ -231,8 +231,7 @@ class Outcomes {
         this.#decide(producerId, marker.isCommitted);
         continue;
       }
-      if (!this.#open.has(producerId)) this.#open.set(producerId, []);
-      this.#open.get(producerId)?.push(baseOffsetOf(batch));
+      this.#open.getOrInsertComputed(producerId, () => []).push(baseOffsetOf(batch));
       this.aborted.add(baseOffsetOf(batch));
     }
   }

@@ -29,13 +29,11 @@ export class Rollovers {
    */
   close(request: CloseSegmentRequest): Promise<SegmentId> {
     const propose = this.#options.metadata.asLeader();
-    const underWay = this.#closing.get(request.segmentId);
-    if (underWay !== undefined) return underWay;
-    const closing = this.#sealAndOpen(request, propose).finally(() => {
-      this.#closing.delete(request.segmentId);
-    });
-    this.#closing.set(request.segmentId, closing);
-    return closing;
+    return this.#closing.getOrInsertComputed(request.segmentId, () =>
+      this.#sealAndOpen(request, propose).finally(() => {
+        this.#closing.delete(request.segmentId);
+      }),
+    );
   }
 
   async #sealAndOpen(request: CloseSegmentRequest, propose: Propose): Promise<SegmentId> {

@@ -94,13 +94,11 @@ export class Directory {
   }
 
   #entryOf(topic: string): TopicEntry {
-    const entry: TopicEntry = this.topics.get(topic) ?? {
+    return this.topics.getOrInsertComputed(topic, () => ({
       note: { state: { topic }, replica: null },
       segments: [],
       cursors: new Map(),
-    };
-    this.topics.set(topic, entry);
-    return entry;
+    }));
   }
 
   /** @throws {WalrusError} DISK_FULL, DISK_FAILED, SHUTTING_DOWN */

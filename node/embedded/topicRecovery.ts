@@ -43,8 +43,11 @@ export class TopicRecovery {
   #learn(record: ReplicaRecord): void {
     const label = decodeLabel(record.producerSnapshot);
     const name = typeof label === 'string' ? label : label.topic;
-    const topic = this.#topics.get(name) ?? { segments: [], provenEnd: 0, isExact: false };
-    this.#topics.set(name, topic);
+    const topic = this.#topics.getOrInsertComputed(name, () => ({
+      segments: [],
+      provenEnd: 0,
+      isExact: false,
+    }));
     let end: number | undefined;
     if (typeof label === 'string') {
       topic.segments.push(record);

@@ -28,9 +28,7 @@ export function mirrorTotals(
   const totalOf = ({ mirror: name }: TopicMirror | UncopiedTopic): typeof ZERO => {
     const hasLabel = name !== '' && (totals.has(name) || totals.size < MIRROR_LABELS_MAX);
     const label = hasLabel ? name : OTHER;
-    const total = totals.get(label) ?? { ...ZERO };
-    totals.set(label, total);
-    return total;
+    return totals.getOrInsertComputed(label, () => ({ ...ZERO }));
   };
   for (const { mirror } of topics) {
     if (mirror === undefined) continue;

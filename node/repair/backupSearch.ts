@@ -50,9 +50,7 @@ export class BackupSearch {
   }
 
   #coverageOf(backup: Backup): Promise<Coverage> {
-    const coverage = this.#coverages.get(backup) ?? this.#read(backup);
-    this.#coverages.set(backup, coverage);
-    return coverage;
+    return this.#coverages.getOrInsertComputed(backup, () => this.#read(backup));
   }
 
   async #read(backup: Backup): Promise<Coverage> {

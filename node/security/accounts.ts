@@ -38,11 +38,7 @@ export class Accounts {
   of(name: string): Account | null {
     const user = this.#source.state.users.get(name);
     if (user === undefined) return null;
-    const known = this.#accounts.get(name);
-    if (known !== undefined) return known;
-    const account = createAccount(name, user.createdAt);
-    this.#accounts.set(name, account);
-    return account;
+    return this.#accounts.getOrInsertComputed(name, () => createAccount(name, user.createdAt));
   }
 
   #revokeDeleted({ index, isRestored }: MetadataChange): void {

@@ -117,9 +117,7 @@ export class Hunt {
       this.#problems.push(`FAILED without a planted bug: ${name}`);
       return false;
     };
-    const passes = this.#cleanRuns.get(name) ?? runAndReport();
-    this.#cleanRuns.set(name, passes);
-    return passes;
+    return this.#cleanRuns.getOrInsertComputed(name, runAndReport);
   }
 }
 

@@ -150,7 +150,7 @@ export class SimNetwork {
 
   /** Holds back the messages from an address until everything is healed, as TCP may. */
   stall(from: string): void {
-    if (!this.#stalled.has(from)) this.#stalled.set(from, []);
+    this.#stalled.getOrInsert(from, []);
   }
 
   /** Repairs one direction, or everything. */

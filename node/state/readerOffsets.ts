@@ -6,8 +6,7 @@ import type { IndexedMetadata } from './mutableMetadata.ts';
 export function readerOffsetsOf(state: IndexedMetadata): ReadonlyMap<string, readonly number[]> {
   const found = new Map<string, number[]>();
   const add = (key: string, at = 0): void => {
-    if (!found.has(key)) found.set(key, []);
-    found.get(key)?.push(at);
+    found.getOrInsertComputed(key, () => []).push(at);
   };
   for (const topics of state.groups.values())
     for (const [topic, offsets] of topics)

@@ -157,8 +157,10 @@ export class HttpCluster extends SecuredNode {
   /** Begins a request such as `GET /topics`. */
   open(line: string, body?: unknown, sending: Sending = {}): FakeExchange {
     const server = this.clients.servers.get(this.cluster.machines[sending.node ?? 0]!)!;
-    const api = this.#apis.get(server) ?? new HttpApi(server.shared, this.options);
-    this.#apis.set(server, api);
+    const api = this.#apis.getOrInsertComputed(
+      server,
+      () => new HttpApi(server.shared, this.options),
+    );
     const exchange = new FakeExchange(line, body, sending);
     api.serve(exchange).catch(exchange.ended.reject);
     return exchange;

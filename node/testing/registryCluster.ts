@@ -44,8 +44,10 @@ export class RegistryCluster extends HttpCluster {
   async begin(line: string, body?: unknown, sending: Sending = {}): Promise<Outcome> {
     const server = this.#serverOf(sending.node ?? 0);
     const options = { ...this.options, remembersPasswords: true };
-    const port = this.#ports.get(server) ?? new RegistryPort(server.shared, options);
-    this.#ports.set(server, port);
+    const port = this.#ports.getOrInsertComputed(
+      server,
+      () => new RegistryPort(server.shared, options),
+    );
     const exchange = new FakeExchange(line, body, sending);
     await port.serve(exchange);
     return { status: exchange.status, body: JSON.parse(exchange.text) };

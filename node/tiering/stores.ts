@@ -290,8 +290,9 @@ export class Stores {
     const { location } = this.#homeOf(lineage);
     try {
       if (location === '') throw storeError('NotConfigured', NOT_CONFIGURED);
-      const store = this.#opened.get(location) ?? this.#options.openStore(location);
-      this.#opened.set(location, store);
+      const store = this.#opened.getOrInsertComputed(location, () =>
+        this.#options.openStore(location),
+      );
       const result = await send(store);
       this.traffic.requests += 1;
       return result;

@@ -126,8 +126,7 @@ export class TopicReconciler {
     const revised = { cluster, revision };
     const quotaLedger = await this.#ledgers.read<true>(revised, namesOf(cluster).storageQuotas);
     if (topics.length + leaving.length === 0 && !managesQuotas(cluster, quotaLedger)) return null;
-    const schedule = this.#schedules.get(key) ?? new TopicSchedule();
-    this.#schedules.set(key, schedule);
+    const schedule = this.#schedules.getOrInsertComputed(key, () => new TopicSchedule());
     const client = await connect(addresses, access);
     try {
       const kept = { quotaLedger, schedule };

@@ -137,7 +137,7 @@ export function holdersOf(topics: readonly WalrusTopic[]): ReadonlyMap<string, W
   const holders = new Map<string, WalrusTopic>();
   for (const topic of [...topics].sort(byAge)) {
     const name = topicNameOf(topic);
-    if (!holders.has(name)) holders.set(name, topic);
+    holders.getOrInsert(name, topic);
   }
   return holders;
 }

@@ -86,9 +86,7 @@ export class ModelKubernetes {
 
   nodesOf(namespace: string, name: string): ModelNodes {
     const key = `${namespace}/${name}`;
-    const nodes = this.#nodes.get(key) ?? new ModelNodes({ namespace, name });
-    this.#nodes.set(key, nodes);
-    return nodes;
+    return this.#nodes.getOrInsertComputed(key, () => new ModelNodes({ namespace, name }));
   }
 
   /** Who answers at an address. */
@@ -133,8 +131,7 @@ export class ModelKubernetes {
     const hash = this.#hashOf(template);
     const wanted = { hash, template };
     if (this.#isUpdated(set, hash)) this.#current.set(uid, wanted);
-    const current = this.#current.get(uid) ?? wanted;
-    this.#current.set(uid, current);
+    const current = this.#current.getOrInsert(uid, wanted);
     const revisions = { updateRevision: hash, currentRevision: current.hash };
     const status = { ...revisions, observedGeneration: generation };
     this.#server.put({ kind: 'StatefulSet', metadata: { namespace, name }, status });
@@ -151,11 +148,9 @@ export class ModelKubernetes {
   }
 
   #hashOf(template: Template): string {
-    const known = this.#hashes.get(template);
-    if (known !== undefined) return known;
-    const hash = createHash('sha1').update(JSON.stringify(template)).digest('hex');
-    this.#hashes.set(template, hash);
-    return hash;
+    return this.#hashes.getOrInsertComputed(template, () =>
+      createHash('sha1').update(JSON.stringify(template)).digest('hex'),
+    );
   }
 
   /** All pods are ready, and of the wanted template. */

@@ -38,9 +38,7 @@ export class ModelTopics {
 
   /** By name. */
   of(nodes: ModelNodes): Map<string, ModelTopic> {
-    const topics = this.#topics.get(nodes) ?? new Map<string, ModelTopic>();
-    this.#topics.set(nodes, topics);
-    return topics;
+    return this.#topics.getOrInsertComputed(nodes, () => new Map<string, ModelTopic>());
   }
 
   create(

@@ -23,13 +23,11 @@ export class ModelUsers {
   readonly #clusters = new Map<ModelNodes, Access>();
 
   of(nodes: ModelNodes): Access {
-    const access = this.#clusters.get(nodes) ?? {
+    return this.#clusters.getOrInsertComputed(nodes, () => ({
       passwords: new Map(),
       acls: [],
       limits: new Map(),
-    };
-    this.#clusters.set(nodes, access);
-    return access;
+    }));
   }
 
   /** A connection of one process. */

@@ -88,9 +88,9 @@ export class BranchRules {
     const { sameness, budget } = this.#prover.context;
     budget.spend(1);
     const indexes = innerMap(this.#copyIndexes, branches);
-    const index =
-      indexes.get(schema) ?? branches.findIndex((each) => sameness.isSame(each, schema));
-    indexes.set(schema, index);
+    const index = indexes.getOrInsertComputed(schema, () =>
+      branches.findIndex((each) => sameness.isSame(each, schema)),
+    );
     return index >= 0 && index !== chosenIndex;
   }
 

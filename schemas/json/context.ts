@@ -27,9 +27,7 @@ export class Context {
 
   /** Numbers objects, for the keys of caches. */
   identify(object: object): number {
-    const id = this.#ids.get(object) ?? this.#ids.size;
-    this.#ids.set(object, id);
-    return id;
+    return this.#ids.getOrInsertComputed(object, () => this.#ids.size);
   }
 
   /** @param text - The value's canonical text. */
@@ -48,9 +46,7 @@ export class Context {
     if (anyOf.includes(ANY)) return ANY;
     if (anyOf.length === 1) return anyOf[0] ?? ANY;
     const key = anyOf.map((each) => this.identify(each)).join();
-    const schema = this.#unions.get(key) ?? { pointer: '#', kinds: KINDS, anyOf };
-    this.#unions.set(key, schema);
-    return schema;
+    return this.#unions.getOrInsertComputed(key, () => ({ pointer: '#', kinds: KINDS, anyOf }));
   }
 
   /** Returns the effect of a schema's `unevaluated` keywords, or null if it is unknown. */

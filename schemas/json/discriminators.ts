@@ -35,9 +35,7 @@ export class Discriminators {
   }
 
   #findTags(key: string | Subschema, createWriter: () => Writer): Tags {
-    const tags = this.#tags.get(key) ?? listTags(createWriter(), this.#context);
-    this.#tags.set(key, tags);
-    return tags;
+    return this.#tags.getOrInsertComputed(key, () => listTags(createWriter(), this.#context));
   }
 }
 

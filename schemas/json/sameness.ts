@@ -68,9 +68,7 @@ export class Sameness {
   }
 
   #outline(schema: Subschema): Outline {
-    const outline = this.#outlines.get(schema) ?? buildOutline(schema);
-    this.#outlines.set(schema, outline);
-    return outline;
+    return this.#outlines.getOrInsertComputed(schema, () => buildOutline(schema));
   }
 }
 

@@ -31,7 +31,7 @@ export class Flow {
   arrived(number: number, atMs: number): void {
     this.#events.push(identifyNumber(number, this.#sentMs.length));
     if (this.#sentMs[number] === undefined) return;
-    if (!this.#arrivedMs.has(number)) this.#arrivedMs.set(number, atMs);
+    this.#arrivedMs.getOrInsert(number, atMs);
   }
 
   /** A quantile of the latency of what was sent in a period. What is missing takes forever. */

@@ -63,8 +63,7 @@ export class Normalizer {
     if (value instanceof Uint8Array) return toHex(value);
     if (typeof value !== 'string') return value;
     if (IDS.has(key) && !/^(0*|f+|stranger)$/.test(value)) {
-      if (!this.#aliases.has(value)) this.#aliases.set(value, `#${this.#aliases.size + 1}`);
-      return this.#aliases.get(value);
+      return this.#aliases.getOrInsert(value, `#${this.#aliases.size + 1}`);
     }
     // Edge values are padded with one character.
     const run = new RegExp(`(.)\\1{${TEXT_CHARACTERS_MAX},}`, 'g');

@@ -169,15 +169,13 @@ export class LoadHistory {
   }
 
   #findHistory(key: string): PartitionHistory {
-    const history = this.#partitions.get(key) ?? {
+    return this.#partitions.getOrInsertComputed(key, () => ({
       leader: new MovingMedian(),
       follower: new MovingMedian(),
       forwarding: new MovingMedian(),
       readersByZone: new Map<string, MovingMedian>(),
       followedAt: 0,
-    };
-    this.#partitions.set(key, history);
-    return history;
+    }));
   }
 
   #endSample(): void {

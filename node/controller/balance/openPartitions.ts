@@ -87,8 +87,10 @@ function createMoveCheck({ metadata, nodes }: Sources): (key: string) => boolean
     if (segment?.state !== 'OPEN') return false;
     const replication = replicationOf(metadata, segment);
     const kind = `${replication.replicas}/${replication.ackQuorum}`;
-    const hasPlace = verdicts.get(kind) ?? bestEnsemble(nodes, replication) !== null;
-    verdicts.set(kind, hasPlace);
+    const hasPlace = verdicts.getOrInsertComputed(
+      kind,
+      () => bestEnsemble(nodes, replication) !== null,
+    );
     return hasPlace && canAddSegment(metadata, segment.topic, segment.partition);
   };
 }

@@ -24,10 +24,9 @@ export class Pressure {
   addSample(measurements: readonly Measurement[]): void {
     for (const { nodeId, busyPercent } of measurements) {
       if (busyPercent === undefined) continue;
-      const utilization = this.#utilizations.get(nodeId) ?? new MovingMedian();
+      const utilization = this.#utilizations.getOrInsertComputed(nodeId, () => new MovingMedian());
       utilization.add(busyPercent);
       utilization.endSample();
-      this.#utilizations.set(nodeId, utilization);
     }
   }
 

@@ -22,8 +22,7 @@ export function* recordSetOf(rests: readonly SegmentRest[]): Sliced<RecordSet> {
   yield* visitEach(rests, (rest) => {
     const { topic, partition, endOffset } = rest.segment;
     const key = `${topic} ${String(partition).padStart(PARTITION_DIGITS)}`;
-    const found = byPartition.get(key) ?? [];
-    if (found.push(rest) === 1) byPartition.set(key, found);
+    byPartition.getOrInsertComputed(key, () => []).push(rest);
     offsets += (endOffset ?? rest.from) - rest.from;
   });
   const ranges: RecordRange[] = [];

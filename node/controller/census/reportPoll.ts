@@ -85,11 +85,9 @@ export class ReportPoll {
   }
 
   #requestOnce(node: NodeRecord): Promise<void> {
-    const request =
-      this.#requests.get(node.nodeId) ??
-      this.#request(node).finally(() => this.#requests.delete(node.nodeId));
-    this.#requests.set(node.nodeId, request);
-    return request;
+    return this.#requests.getOrInsertComputed(node.nodeId, () =>
+      this.#request(node).finally(() => this.#requests.delete(node.nodeId)),
+    );
   }
 
   async #request({ nodeId, peerAddress }: NodeRecord): Promise<void> {

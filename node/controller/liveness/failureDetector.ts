@@ -210,12 +210,12 @@ function betterPlaceCheck(
   return ({ leader, ensemble }, replication) => {
     let key = `${replication.replicas}/${replication.ackQuorum}`;
     for (const { diskId } of [leader, ...ensemble]) key += ` ${positions.get(diskId) ?? diskId}`;
-    const verdict =
-      verdicts.get(key) ??
-      (isBetterLeaderPossible(candidates, leader, replication) ||
-        isBetterEnsemblePossible(candidates, ensemble, replication));
-    verdicts.set(key, verdict);
-    return verdict;
+    return verdicts.getOrInsertComputed(
+      key,
+      () =>
+        isBetterLeaderPossible(candidates, leader, replication) ||
+        isBetterEnsemblePossible(candidates, ensemble, replication),
+    );
   };
 }
 

@@ -44,8 +44,7 @@ export class SlowDisks {
         this.#changingMs.delete(id);
         continue;
       }
-      const sinceMs = this.#changingMs.get(id) ?? nowMs;
-      this.#changingMs.set(id, sinceMs);
+      const sinceMs = this.#changingMs.getOrInsert(id, nowMs);
       if (nowMs - sinceMs < (wasSlow ? FAST_AFTER_MS : SLOW_AFTER_MS)) continue;
       this.#changingMs.delete(id);
       if (wasSlow) this.#slow.delete(id);

@@ -39,9 +39,11 @@ export class Departures {
     for (const id of leavingNodes.keys()) {
       const bytes = spaceOf(id)?.usedBytes;
       if (bytes === undefined) continue;
-      const countdown = this.#countdowns.get(id) ?? new Countdown(RATE_WINDOW_MS, 'inSteps');
+      const countdown = this.#countdowns.getOrInsertComputed(
+        id,
+        () => new Countdown(RATE_WINDOW_MS, 'inSteps'),
+      );
       countdown.note(nowMs, bytes);
-      this.#countdowns.set(id, countdown);
     }
   }
 

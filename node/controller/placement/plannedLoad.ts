@@ -59,8 +59,10 @@ export class PlannedLoad {
   }
 
   #loadOf({ nodeId }: ReplicaPlace): Load {
-    const load = this.#loads.get(nodeId) ?? { copyCount: 0, ledCount: 0, preferredCount: 0 };
-    this.#loads.set(nodeId, load);
-    return load;
+    return this.#loads.getOrInsertComputed(nodeId, () => ({
+      copyCount: 0,
+      ledCount: 0,
+      preferredCount: 0,
+    }));
   }
 }

@@ -47,8 +47,10 @@ export class ProducerWaits {
     if (leaving === undefined || node === undefined) return false;
     if (!sessions.isAlive(id)) return true;
     const nowMs = clock.monotonicMs();
-    const wait = this.#waits.get(leaving) ?? { sinceMs: nowMs, isUnused: false };
-    this.#waits.set(leaving, wait);
+    const wait = this.#waits.getOrInsertComputed(leaving, () => ({
+      sinceMs: nowMs,
+      isUnused: false,
+    }));
     if (wait.isUnused) return true;
     if (nowMs >= wait.sinceMs + this.#waitMsMax) {
       bounds.note('FragileProducers');

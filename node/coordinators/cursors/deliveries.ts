@@ -31,9 +31,8 @@ export class Deliveries {
   /** Queues an outcome for the cursor at `address`. It is sent at the end of the turn. */
   settle(address: string, name: PartitionName, delivery: Delivery): void {
     const key = `${address} ${name.topic}/${name.partition}`;
-    const batch = this.#batches.get(key) ?? { address, name, deliveries: [] };
+    const batch = this.#batches.getOrInsertComputed(key, () => ({ address, name, deliveries: [] }));
     batch.deliveries.push(delivery);
-    this.#batches.set(key, batch);
     if (this.#isFlushPlanned) return;
     this.#isFlushPlanned = true;
     this.#context.clock.defer(() => {

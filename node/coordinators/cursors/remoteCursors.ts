@@ -48,11 +48,7 @@ export class RemoteCursors {
   }
 
   #receivedOf(topic: string): Map<string, number> {
-    const known = this.#received.get(topic);
-    if (known !== undefined) return known;
-    const received = new Map<string, number>();
-    this.#received.set(topic, received);
-    return received;
+    return this.#received.getOrInsertComputed(topic, () => new Map<string, number>());
   }
 
   /**

@@ -33,9 +33,7 @@ class Target {
   }
 
   add(partition: Partition): void {
-    const ofTopic = this.#byTopic.get(partition.topic) ?? [];
-    this.#byTopic.set(partition.topic, ofTopic);
-    ofTopic.push(partition);
+    this.#byTopic.getOrInsertComputed(partition.topic, () => []).push(partition);
     this.count += 1;
   }
 

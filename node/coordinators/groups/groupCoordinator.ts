@@ -353,9 +353,9 @@ export class GroupCoordinator {
 
   /** Starts a coordinator change, or joins the one in progress. */
   #change(name: string, work: () => Promise<void>): Promise<void> {
-    const change = this.#changing.get(name) ?? work().finally(() => this.#changing.delete(name));
-    this.#changing.set(name, change);
-    return change;
+    return this.#changing.getOrInsertComputed(name, () =>
+      work().finally(() => this.#changing.delete(name)),
+    );
   }
 
   #epochOf(name: string): LogIndex {

@@ -74,9 +74,9 @@ export class UnreadRecords {
       if (leadership === undefined || leadership.type === 'Nobody') continue;
       const { segmentId, leader } = leadership.segment;
       const address = this.#router.addressOf(leader.nodeId) ?? '';
-      const queries = byAddress.get(address) ?? [];
-      queries.push({ index, segmentId, offset: committed.offset });
-      byAddress.set(address, queries);
+      byAddress
+        .getOrInsertComputed(address, () => [])
+        .push({ index, segmentId, offset: committed.offset });
     }
     return byAddress;
   }

@@ -269,9 +269,7 @@ export class QueueRouter {
       if (failure !== null) await sleep(this.#context.clock, RETRY_MS);
       this.#watches.delete(key);
     };
-    const watch = this.#watches.get(key) ?? run();
-    this.#watches.set(key, watch);
-    return watch;
+    return this.#watches.getOrInsertComputed(key, run);
   }
 
   /**

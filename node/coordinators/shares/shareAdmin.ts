@@ -56,11 +56,9 @@ export class ShareAdmin {
     const known = this.#router.knownTopic(topic);
     if (known !== undefined && this.#missing(group, known).length === 0) return;
     const key = `${defaults}/${topic}/${group}`;
-    const starting =
-      this.#starting.get(key) ??
-      this.#start(group, topic, defaults).finally(() => this.#starting.delete(key));
-    this.#starting.set(key, starting);
-    await starting;
+    await this.#starting.getOrInsertComputed(key, () =>
+      this.#start(group, topic, defaults).finally(() => this.#starting.delete(key)),
+    );
   }
 
   #missing(group: string, { name: topic, partitions }: TopicRecord): number[] {

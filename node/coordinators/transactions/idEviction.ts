@@ -29,8 +29,7 @@ function* victimsAmong(ids: readonly TransactionalId[], count: number): Sliced<T
     if (record.open !== null || record.decided.length > 0) return;
     finished.push(record);
     const name = familyOf(record.transactionalId);
-    const family = families.get(name) ?? [];
-    families.set(name, family);
+    const family = families.getOrInsertComputed(name, () => []);
     if (family.push(record) > largest.length) largest = family;
   });
   const among = largest.length >= CROWD_SHARE_MIN * ids.length ? largest : finished;

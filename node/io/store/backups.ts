@@ -48,12 +48,10 @@ export function verifyRestore(
   };
   return withStore(settings, (store, source, openStore) => {
     const opened = new Map<string, StoreReader>();
-    const storeAt = (location: string): StoreReader => {
-      const found =
-        opened.get(location) ?? patientStore({ ...source, location }, { openStore, pause });
-      opened.set(location, found);
-      return found;
-    };
+    const storeAt = (location: string): StoreReader =>
+      opened.getOrInsertComputed(location, () =>
+        patientStore({ ...source, location }, { openStore, pause }),
+      );
     return verifyBackup(store, source, { ...options, storeAt, nowMs: Date.now() });
   });
 }

@@ -30,9 +30,10 @@ export class RealStores {
       return withoutScheme(location);
     if (!isBucket(location)) return new DirectoryStore(location, this.#clock);
     const Store = isAzure(location) ? AzureStore : S3Store;
-    const store = this.#buckets.get(location) ?? new Store(location, this.#settings, this.#clock);
-    this.#buckets.set(location, store);
-    return store;
+    return this.#buckets.getOrInsertComputed(
+      location,
+      () => new Store(location, this.#settings, this.#clock),
+    );
   };
 
   /** Ends the requests to buckets. */

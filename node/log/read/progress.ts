@@ -32,8 +32,7 @@ export class LogProgress {
 
   /** Calls `listener` whenever a topic advances, until the returned function is called. */
   onMove(topic: string, listener: Listener): () => void {
-    const listeners = this.#listeners.get(topic) ?? new Set();
-    this.#listeners.set(topic, listeners);
+    const listeners = this.#listeners.getOrInsertComputed(topic, () => new Set());
     listeners.add(listener);
     return () => {
       listeners.delete(listener);

@@ -59,13 +59,12 @@ export class SharedConfirmations<Segment extends { readonly segmentId: SegmentId
     segments: readonly Segment[],
     timeoutMs: number,
   ): Promise<Ends<End>> {
-    const next = this.#queued.get(address) ?? {
+    const next = this.#queued.getOrInsertComputed(address, () => ({
       ...Promise.withResolvers<Ends<End>>(),
       segments: new Map<SegmentId, Segment>(),
       timer: this.#clock.setTimer(QUEUED_MS_MAX, () => this.#startNext(address)),
       timeoutMs,
-    };
-    this.#queued.set(address, next);
+    }));
     next.timeoutMs = Math.max(next.timeoutMs, timeoutMs);
     for (const segment of segments) next.segments.set(segment.segmentId, segment);
     return (await within(this.#clock, timeoutMs, next.promise)) ? await next.promise : new Map();

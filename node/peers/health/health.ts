@@ -207,8 +207,10 @@ export class Health {
   #sampleLink(peer: NodeRecord, nowMs: number): HealthEvidence['links'] {
     const { transport, self } = this.#options;
     const { nodeId, peerAddress } = peer;
-    const link = this.#links.get(nodeId) ?? new LinkWatch(this.#processOf(peer));
-    this.#links.set(nodeId, link);
+    const link = this.#links.getOrInsertComputed(
+      nodeId,
+      () => new LinkWatch(this.#processOf(peer)),
+    );
     link.sample(transport.receivedBytes?.(peerAddress) ?? 0, nowMs, PERIOD);
     const told = this.#reports
       .get(nodeId)

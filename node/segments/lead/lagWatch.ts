@@ -86,8 +86,10 @@ export class LagWatch {
     for (const [nodeId, { probation }] of this.#peers)
       probation.note(session.aliveNodeIds.has(nodeId) && !lagsByNode.has(nodeId), nowMs);
     for (const [nodeId, lags] of lagsByNode) {
-      const peer = this.#peers.get(nodeId) ?? { probation: new LagProbation(), nextMeasureMs: 0 };
-      this.#peers.set(nodeId, peer);
+      const peer = this.#peers.getOrInsertComputed(nodeId, () => ({
+        probation: new LagProbation(),
+        nextMeasureMs: 0,
+      }));
       // A member that is away would only fall behind in the successor, too.
       const isBack = lags.some(({ follower }) => follower.isOpened && this.#isStoring(follower));
       if (isBack && nowMs >= peer.nextMeasureMs) void this.#closeLargest(nodeId, peer, lags);

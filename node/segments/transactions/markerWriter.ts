@@ -164,9 +164,8 @@ export class MarkerWriter {
       );
       if (last === undefined) continue;
       const { topic, topicId, partition } = leader.segment;
-      const partitions = done.get(last) ?? [];
+      const partitions = done.getOrInsertComputed(last, () => []);
       if (partitions.length < REPORT_COUNT_MAX) partitions.push({ topic, topicId, partition });
-      done.set(last, partitions);
     }
     if (done.size === 0) return;
     this.#reporting.add(transactionalId);

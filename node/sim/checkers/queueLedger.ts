@@ -26,7 +26,7 @@ export class QueueLedger {
   }
 
   accepted(record: string, nowMs: number): void {
-    if (!this.#acceptedMs.has(record)) this.#acceptedMs.set(record, nowMs);
+    this.#acceptedMs.getOrInsert(record, nowMs);
   }
 
   checkEnd(deadLetters: ReadonlySet<string>): void {

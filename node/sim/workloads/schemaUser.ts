@@ -111,10 +111,9 @@ export class SchemaUser {
   }
 
   #noteId({ id, schema }: SchemaVersion): void {
-    const known = this.#texts.get(id) ?? schema;
+    const known = this.#texts.getOrInsert(id, schema);
     if (known !== schema)
       throw new Violation('SchemaIdUnique', `id ${id} names ${known} and ${schema}`);
-    this.#texts.set(id, schema);
   }
 
   /** @returns null if the outcome is unknown. */

@@ -87,8 +87,7 @@ export class SteadyWriters {
       const machine = this.getSegment(index)
         .ensemble.map(({ nodeId }) => machineOf(actors.world.cluster, nodeId))
         .find((each) => each?.isServing === true);
-      const client = clients.get(machine) ?? actors.connect(machine);
-      clients.set(machine, client);
+      const client = clients.getOrInsertComputed(machine, () => actors.connect(machine));
       const beganMs = actors.world.cluster.scheduler.nowMs;
       const offset = await this.#send(client, index);
       this.onWritten(actors.world.cluster.scheduler.nowMs - beganMs);

@@ -152,9 +152,8 @@ export class Oracle {
 
   #checkSegment(segment: SegmentRecord): void {
     const id = segment.segmentId;
-    const user = this.#tokens.get(segment.token) ?? id;
+    const user = this.#tokens.getOrInsert(segment.token, id);
     assert(user === id, 'A token must be used once');
-    this.#tokens.set(segment.token, id);
     if (segment.state !== 'DELETED') this.#noteHeld(segment);
     if (segment.endOffset === null) return;
     const key = `${segment.topicId}/${segment.partition}`;
@@ -180,8 +179,7 @@ export class Oracle {
   /** A disk that is named again after it confirmed holds bytes again. */
   #noteHeld(segment: SegmentRecord): void {
     const id = segment.segmentId;
-    const on = this.#everOn.get(id) ?? new Set();
-    this.#everOn.set(id, on);
+    const on = this.#everOn.getOrInsertComputed(id, () => new Set());
     for (const place of [...segment.ensemble, ...segment.partialPlaces]) {
       on.add(place.diskId);
       this.#confirmed.get(id)?.delete(place.diskId);

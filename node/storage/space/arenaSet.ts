@@ -146,7 +146,7 @@ export class ArenaSet {
   }
 
   #lose(number: number, why: string): void {
-    if (!this.#lost.has(number)) this.#lost.set(number, why);
+    this.#lost.getOrInsert(number, why);
     this.#nextNumber = Math.max(this.#nextNumber, number + 1);
   }
 

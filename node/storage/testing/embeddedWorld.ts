@@ -45,11 +45,7 @@ export class EmbeddedWorld {
       random,
       logger: { log: (...entry) => void this.logged.push(JSON.stringify(entry)) },
       systemBootId: String(this.disk.counts.crashes),
-      openDisk: (name) => {
-        const target = backups.get(name) ?? new SimDisk({ random, clock });
-        backups.set(name, target);
-        return target;
-      },
+      openDisk: (name) => backups.getOrInsertComputed(name, () => new SimDisk({ random, clock })),
       ...this.#options,
     });
   }

@@ -77,9 +77,7 @@ export class KafkaProxy {
   }
 
   #endpointOf(nodeId: number): Promise<Endpoint> {
-    const endpoint = this.#endpoints.get(nodeId) ?? this.#listenFor(nodeId);
-    this.#endpoints.set(nodeId, endpoint);
-    return endpoint;
+    return this.#endpoints.getOrInsertComputed(nodeId, () => this.#listenFor(nodeId));
   }
 
   /**

@@ -210,7 +210,7 @@ export function userHolders(users: readonly WalrusUser[]): ReadonlyMap<string, W
   const holders = new Map<string, WalrusUser>();
   for (const user of [...users].sort(byAge)) {
     const name = userNameOf(user);
-    if (!holders.has(name)) holders.set(name, user);
+    holders.getOrInsert(name, user);
   }
   return holders;
 }

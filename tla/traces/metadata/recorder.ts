@@ -113,8 +113,9 @@ export class Recorder implements Checker {
   }
 
   #readsOf(term: number): TermReads {
-    const reads = this.#readsByTerm.get(term) ?? new TermReads(() => (this.#readCount += 1));
-    this.#readsByTerm.set(term, reads);
-    return reads;
+    return this.#readsByTerm.getOrInsertComputed(
+      term,
+      () => new TermReads(() => (this.#readCount += 1)),
+    );
   }
 }

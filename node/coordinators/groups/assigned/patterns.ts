@@ -23,8 +23,7 @@ export class Patterns {
   /** @returns null while some topics are untested. */
   matchesOf(source: string): string[] | null {
     if (source === '') return [];
-    const pattern = this.#bySource.get(source) ?? new TopicPattern(source);
-    this.#bySource.set(source, pattern);
+    const pattern = this.#bySource.getOrInsertComputed(source, () => new TopicPattern(source));
     return pattern.matches(this.#view.metadata, this.#view.clock);
   }
 

@@ -19,10 +19,9 @@ export function logMatching(): Checker {
         for (const [i, entry] of written.entries()) {
           const key = `${prevIndex + 1 + i}@${entry.term}`;
           const value = `${entry.type} ${toHex(entry.payload)} after ${prevTerm ?? '?'}`;
-          const known = entries.get(key) ?? value;
+          const known = entries.getOrInsert(key, value);
           if (known !== value)
             throw new Violation(name, `${key} on ${server.id} is ${value}, elsewhere ${known}`);
-          entries.set(key, value);
           prevTerm = entry.term;
         }
       }

@@ -16,10 +16,9 @@ export function stateMachineSafety(): Checker {
       if (output.committed === null) return;
       for (let index: number = output.committed.from; index <= output.committed.to; index += 1) {
         const term = raft.trail.termAt(index) ?? -1;
-        const known = appliedTerms.get(index) ?? term;
+        const known = appliedTerms.getOrInsert(index, term);
         if (known !== term)
           throw new Violation(name, `${server.id} applies ${index}@${term}, others @${known}`);
-        appliedTerms.set(index, term);
       }
     },
     onActed({ server }) {

@@ -167,8 +167,9 @@ export class MirrorUser {
       () => this.#isDone,
       async () => {
         for (const [partition, log] of topic.logs.entries()) {
-          const replay = this.#replays.get(log) ?? newReplay(topic, partition, log);
-          this.#replays.set(log, replay);
+          const replay = this.#replays.getOrInsertComputed(log, () =>
+            newReplay(topic, partition, log),
+          );
           await this.#readNext(replay, caller);
         }
       },
