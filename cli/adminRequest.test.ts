@@ -54,17 +54,17 @@ test("with TLS flags, another host's plain port gets the token only with WALRUS_
 });
 
 test('without TLS flags, a port that requires HTTPS is reached and verified', async () => {
-  const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'walrus-https-'));
+  using folder = fs.mkdtempDisposableSync(path.join(os.tmpdir(), 'walrus-https-'));
   const issuer = makeCertificate({ name: 'CA' });
   const own = makeCertificate({ name: 'node', issuer, hosts: ['127.0.0.1'] });
-  const { certFile, keyFile, caFile } = writeCertificate(folder, own, issuer);
+  const { certFile, keyFile, caFile } = writeCertificate(folder.path, own, issuer);
   const [client = 0, peer = 0, port = 0] = await freePorts(3);
   const argv = [
     `--client-port=${client}`,
     `--peer-port=${peer}`,
     `--http-port=${port}`,
-    `--data-dir=${folder}/data`,
-    `--log-file=${folder}/log`,
+    `--data-dir=${folder.path}/data`,
+    `--log-file=${folder.path}/log`,
     '--http-tls=required',
     `--tls-cert-file=${certFile}`,
     `--tls-key-file=${keyFile}`,
@@ -82,7 +82,6 @@ test('without TLS flags, a port that requires HTTPS is reached and verified', as
       expect((await ask({ WALRUS_TLS_CA_FILE: caFile, WALRUS_HTTP_TLS })).status).toBe(200);
   } finally {
     await node.stop();
-    fs.rmSync(folder, { recursive: true });
   }
 }, 60_000);
 

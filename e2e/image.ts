@@ -70,15 +70,11 @@ export async function loadSuiteImage(cluster: KubeCluster): Promise<string> {
  */
 export async function loadCrashingImage(cluster: LocalCluster): Promise<string> {
   const name = `walrus.local/walrus:e2e-${sourceHash()}-crashing`;
-  const dir = fs.mkdtempSync(path.join(os.tmpdir(), 'walrus-crashing-'));
-  try {
-    const out = path.join(dir, 'image.tar');
-    const config = { Entrypoint: ['/usr/bin/walrus', 'no-such-command'] };
-    await buildImage({ root: ROOT, base: await pinnedBase(), out, name, version: VERSION, config });
-    await cluster.loadImage(out);
-  } finally {
-    fs.rmSync(dir, { recursive: true });
-  }
+  using dir = fs.mkdtempDisposableSync(path.join(os.tmpdir(), 'walrus-crashing-'));
+  const out = path.join(dir.path, 'image.tar');
+  const config = { Entrypoint: ['/usr/bin/walrus', 'no-such-command'] };
+  await buildImage({ root: ROOT, base: await pinnedBase(), out, name, version: VERSION, config });
+  await cluster.loadImage(out);
   return name;
 }
 

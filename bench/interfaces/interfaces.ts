@@ -148,8 +148,8 @@ export async function runInterfaces(args: readonly string[], machine: string): P
     process.exitCode = isHelp ? 0 : 2;
     return;
   }
-  const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'walrus-bench-'));
-  const rig = await Rig.start(directory);
+  using directory = fs.mkdtempDisposableSync(path.join(os.tmpdir(), 'walrus-bench-'));
+  const rig = await Rig.start(directory.path);
   const results: Result[] = [];
   try {
     for (const feature of options.features)
@@ -162,6 +162,5 @@ export async function runInterfaces(args: readonly string[], machine: string): P
     );
   } finally {
     await rig.stop();
-    fs.rmSync(directory, { recursive: true });
   }
 }

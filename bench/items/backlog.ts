@@ -131,23 +131,17 @@ async function timeReplay(wire: Wire, { pids }: Side, leaders: Leaders, add: Add
 }
 
 async function measureSide(side: Side, directory: string, rounds: number, add: Add): Promise<void> {
-  const wire = new Wire();
-  try {
-    const leaders = await createTopic(wire, side.addresses[0] ?? '');
-    await delay(LEADER_POLL_MS); // for the leaders to learn of it
-    await Promise.all(Array.from(leaders, (leader) => fill(wire, ...leader)));
-    execFileSync('sync', ['--file-system', directory]);
-    for (let round = 0; round < rounds; round += 1) {
-      dropFromCache(directory, ['**/storage/arena-*', `**/${TOPIC}-*/*.log`]);
-      for (const source of ['from the device', 'cached']) {
-        await delay(SETTLE_MS);
-        await timeReplay(wire, side, leaders, (what, ...rest) =>
-          add(`${source}, ${what}`, ...rest),
-        );
-      }
+  using wire = new Wire();
+  const leaders = await createTopic(wire, side.addresses[0] ?? '');
+  await delay(LEADER_POLL_MS); // for the leaders to learn of it
+  await Promise.all(Array.from(leaders, (leader) => fill(wire, ...leader)));
+  execFileSync('sync', ['--file-system', directory]);
+  for (let round = 0; round < rounds; round += 1) {
+    dropFromCache(directory, ['**/storage/arena-*', `**/${TOPIC}-*/*.log`]);
+    for (const source of ['from the device', 'cached']) {
+      await delay(SETTLE_MS);
+      await timeReplay(wire, side, leaders, (what, ...rest) => add(`${source}, ${what}`, ...rest));
     }
-  } finally {
-    wire.close();
   }
 }
 

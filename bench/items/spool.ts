@@ -17,12 +17,8 @@ type Leg = (context: BenchContext) => Promise<Sample>;
 
 function inFolder(leg: (folder: string, context: BenchContext) => Promise<Sample> | Sample): Leg {
   return async (context) => {
-    const folder = fs.mkdtempSync(path.join(context.directory, 'spool-'));
-    try {
-      return await leg(folder, context);
-    } finally {
-      fs.rmSync(folder, { recursive: true });
-    }
+    using folder = fs.mkdtempDisposableSync(path.join(context.directory, 'spool-'));
+    return await leg(folder.path, context);
   };
 }
 

@@ -4,11 +4,7 @@ import fs from 'node:fs/promises';
 const OWNER_ONLY = 0o600;
 
 export async function saveHistory(file: string, lines: readonly string[]): Promise<void> {
-  const handle = await fs.open(file, 'w', OWNER_ONLY);
-  try {
-    await handle.chmod(OWNER_ONLY); // the file may exist with a wider mode
-    await handle.writeFile(`${lines.join('\n')}\n`);
-  } finally {
-    await handle.close();
-  }
+  await using handle = await fs.open(file, 'w', OWNER_ONLY);
+  await handle.chmod(OWNER_ONLY); // the file may exist with a wider mode
+  await handle.writeFile(`${lines.join('\n')}\n`);
 }

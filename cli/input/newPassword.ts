@@ -83,7 +83,7 @@ export async function unseen(
   talk: (ask: (question: string) => Promise<string>) => Promise<string>,
 ): Promise<string> {
   const output = new Writable({ write: (_chunk, _encoding, done) => done() });
-  const terminal = readline.createInterface({
+  using terminal = readline.createInterface({
     input,
     output,
     terminal: true,
@@ -98,9 +98,5 @@ export async function unseen(
     say('\n');
     return line.done === true ? '' : line.value;
   };
-  try {
-    return await talk(ask);
-  } finally {
-    terminal.close();
-  }
+  return await talk(ask);
 }

@@ -24,10 +24,6 @@ export function askOn(
 /** Asks on standard error. The terminal stays in line mode, so Ctrl-C remains a signal. */
 export async function askOnTerminal(question: string, signal: AbortSignal): Promise<string> {
   const { stdin: input, stderr: output } = process;
-  const terminal = readline.createInterface({ input, output, terminal: false });
-  try {
-    return await askOn(terminal, question, signal);
-  } finally {
-    terminal.close();
-  }
+  using terminal = readline.createInterface({ input, output, terminal: false });
+  return await askOn(terminal, question, signal);
 }

@@ -16,8 +16,12 @@ function ofSettings({ findings }: Report): Finding[] {
 }
 
 test("every node's console reports a node with other access settings, as doctor does", async () => {
-  const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'walrus-console-'));
-  const cluster = await Cluster.start({ nodesCount: 3, directory, settings: ['--http-api'] });
+  using directory = fs.mkdtempDisposableSync(path.join(os.tmpdir(), 'walrus-console-'));
+  const cluster = await Cluster.start({
+    nodesCount: 3,
+    directory: directory.path,
+    settings: ['--http-api'],
+  });
   try {
     const last = cluster.nodes[2]!;
     await last.stop();
@@ -34,6 +38,5 @@ test("every node's console reports a node with other access settings, as doctor 
     }
   } finally {
     await cluster.end();
-    fs.rmSync(directory, { recursive: true, force: true });
   }
 });

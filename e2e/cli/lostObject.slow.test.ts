@@ -11,14 +11,10 @@ import { runChecked, waitForOutput } from './walrus.ts';
 const TEST_MS_MAX = 180_000;
 
 async function produce(address: string, values: readonly string[]): Promise<void> {
-  const client = await connect({ addresses: [address] });
-  try {
-    const producer = await client.producer({ topic: 'orders' });
-    for (const value of values) await producer.send({ value });
-    await producer.flush();
-  } finally {
-    await client.close();
-  }
+  await using client = await connect({ addresses: [address] });
+  const producer = await client.producer({ topic: 'orders' });
+  for (const value of values) await producer.send({ value });
+  await producer.flush();
 }
 
 /** Stores a to f in three objects, and deletes that of c and d once it has left the disk. */
@@ -38,12 +34,16 @@ async function loseMiddleObject(address: string, store: string): Promise<void> {
 test(
   'the advice for a lost object keeps all other records, and so does the next backup',
   async () => {
-    const logDir = fs.mkdtempSync(path.join(os.tmpdir(), 'walrus-lost-object-'));
-    const store = fs.mkdtempSync(path.join(logDir, 'store-'));
+    using logDir = fs.mkdtempDisposableSync(path.join(os.tmpdir(), 'walrus-lost-object-'));
+    const store = fs.mkdtempSync(path.join(logDir.path, 'store-'));
     const failures: string[] = [];
     const options = { onUnexpectedEnd: (message: string) => failures.push(message) };
-    const node = await createNode(logDir, 1, options);
-    const restored = await createNode(fs.mkdtempSync(path.join(logDir, 'restored-')), 1, options);
+    const node = await createNode(logDir.path, 1, options);
+    const restored = await createNode(
+      fs.mkdtempSync(path.join(logDir.path, 'restored-')),
+      1,
+      options,
+    );
     const run = async (line: string, exitCode = 0): Promise<string> => {
       const { out, err } = await runChecked(node.clientAddress, line, exitCode);
       return out + err;
@@ -78,7 +78,6 @@ test(
       expect(failures).toEqual([]);
     } finally {
       await Promise.all([node.kill(), restored.kill()]);
-      fs.rmSync(logDir, { recursive: true, force: true });
     }
   },
   TEST_MS_MAX,

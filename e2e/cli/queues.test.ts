@@ -13,8 +13,8 @@ const LIMIT_MS = 120_000;
 test(
   'a queue is altered, described, redriven, purged and deleted',
   async () => {
-    const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'walrus-queues-'));
-    const cluster = await Cluster.start({ nodesCount: 1, directory });
+    using directory = fs.mkdtempDisposableSync(path.join(os.tmpdir(), 'walrus-queues-'));
+    const cluster = await Cluster.start({ nodesCount: 1, directory: directory.path });
     const client = await connect({ addresses: cluster.addresses });
     const run = async (line: string): Promise<string> => {
       const { out, err } = await walrus(cluster.addresses.join(), ['queue', ...line.split(' ')]);
@@ -53,7 +53,7 @@ test(
       expect(await run('fail workers jobs/0 0')).toBe('failed offset 0 of jobs/0\n');
       expect(await run('reset workers jobs --to latest')).toMatch(/jobs +0 +1/);
       await run('alter workers --mode scheduled');
-      const file = path.join(directory, 'jobs.txt');
+      const file = path.join(directory.path, 'jobs.txt');
       fs.writeFileSync(file, 'a:1\nb:2\na:-\n');
       const flags = ['--delay', '7d', '--key-separator', ':', '--null-marker', '-'];
       await walrus(cluster.addresses.join(), ['produce', 'jobs', file, ...flags]);
@@ -67,7 +67,6 @@ test(
     } finally {
       client.abort();
       await cluster.end();
-      fs.rmSync(directory, { recursive: true, force: true });
     }
   },
   LIMIT_MS,

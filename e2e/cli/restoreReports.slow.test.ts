@@ -12,23 +12,19 @@ import { runChecked, walrus } from './walrus.ts';
 const WITHIN_MS = 60_000;
 
 async function produceTwo({ clientAddress }: NodeProcess): Promise<void> {
-  const client = await connect({ addresses: [clientAddress] });
-  try {
-    const producer = await client.producer({ topic: 'orders' });
-    for (const value of ['a', 'b']) await producer.send({ value });
-    await producer.flush();
-  } finally {
-    await client.close();
-  }
+  await using client = await connect({ addresses: [clientAddress] });
+  const producer = await client.producer({ topic: 'orders' });
+  for (const value of ['a', 'b']) await producer.send({ value });
+  await producer.flush();
 }
 
 test(
   'no report calls a damaged backup intact, and the advice repairs it',
   async () => {
-    const logDir = fs.mkdtempSync(path.join(os.tmpdir(), 'walrus-reports-'));
-    const store = fs.mkdtempSync(path.join(logDir, 'store-'));
+    using logDir = fs.mkdtempDisposableSync(path.join(os.tmpdir(), 'walrus-reports-'));
+    const store = fs.mkdtempSync(path.join(logDir.path, 'store-'));
     const failures: string[] = [];
-    const node = await createNode(logDir, 1, {
+    const node = await createNode(logDir.path, 1, {
       onUnexpectedEnd: (message) => failures.push(message),
     });
     const run = async (line: string, exitCode = 0): Promise<string> => {
@@ -61,7 +57,6 @@ test(
       expect(failures).toEqual([]);
     } finally {
       await node.kill();
-      fs.rmSync(logDir, { recursive: true, force: true });
     }
   },
   3 * WITHIN_MS,

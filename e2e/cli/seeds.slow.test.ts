@@ -11,12 +11,12 @@ const WITHIN_MS = 60_000;
 test(
   'doctor names the old disk that blocks `cluster restore --yes --seeds`',
   async () => {
-    const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'walrus-seeds-'));
-    const store = fs.mkdtempSync(path.join(directory, 'store-'));
+    using directory = fs.mkdtempDisposableSync(path.join(os.tmpdir(), 'walrus-seeds-'));
+    const store = fs.mkdtempSync(path.join(directory.path, 'store-'));
     const failures: string[] = [];
     const options = { onUnexpectedEnd: (message: string) => failures.push(message) };
-    const empty = await createNode(directory, 1, options);
-    const old = await createNode(directory, 2, options);
+    const empty = await createNode(directory.path, 1, options);
+    const old = await createNode(directory.path, 2, options);
     const flags = ['--restore-from', store, '--seeds', `${empty.peerAddress},${old.peerAddress}`];
     try {
       old.start(['--object-store', store]);
@@ -37,7 +37,6 @@ test(
       expect(failures).toEqual([]);
     } finally {
       await Promise.all([empty.kill(), old.kill()]);
-      fs.rmSync(directory, { recursive: true, force: true });
     }
   },
   3 * WITHIN_MS,

@@ -22,19 +22,18 @@ async function step(name: string, action: () => Promise<unknown>): Promise<void>
 }
 
 async function build(): Promise<void> {
-  const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'walrus-containers-'));
+  using folder = fs.mkdtempDisposableSync(path.join(os.tmpdir(), 'walrus-containers-'));
   try {
-    await prepareEngine(folder);
+    await prepareEngine(folder.path);
     await step('made the base image', buildBase);
     await step('built the Dockerfile', buildWalrus);
-    const bin = await installGlobally(path.join(folder, 'installed'), await pack(folder));
+    const bin = await installGlobally(path.join(folder.path, 'installed'), await pack(folder.path));
     const env = { ...process.env, PATH: bin + path.delimiter + (process.env['PATH'] ?? '') };
     // The manual's addresses and ports then lead only to these containers.
-    const isolated = ['--net', '--mount', process.execPath, import.meta.filename, folder];
+    const isolated = ['--net', '--mount', process.execPath, import.meta.filename, folder.path];
     await run('unshare', isolated, { env, timeoutMs: RUN_MS_MAX, isShown: true });
   } finally {
-    await tryRun('umount', ['--recursive', path.join(folder, 'store', 'overlay')]);
-    fs.rmSync(folder, { recursive: true, force: true });
+    await tryRun('umount', ['--recursive', path.join(folder.path, 'store', 'overlay')]);
   }
 }
 

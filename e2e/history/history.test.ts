@@ -174,20 +174,16 @@ test('rejects a history without readers', () => {
 });
 
 test('saves only a failing history, which gets the same verdict again', async () => {
-  const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'walrus-history-'));
-  try {
-    const good = read('0 1 1', { allowed: ['duplicate'] });
-    const notes = ['reader: 1 duplicate'];
-    expect(judge(buildHistory('t', 2, [good]), directory)).toEqual({ problems: [], notes });
-    expect(fs.readdirSync(directory)).toEqual([]);
+  using directory = fs.mkdtempDisposableSync(path.join(os.tmpdir(), 'walrus-history-'));
+  const good = read('0 1 1', { allowed: ['duplicate'] });
+  const notes = ['reader: 1 duplicate'];
+  expect(judge(buildHistory('t', 2, [good]), directory.path)).toEqual({ problems: [], notes });
+  expect(fs.readdirSync(directory.path)).toEqual([]);
 
-    const history = buildHistory('t', 2, [good, read('0')]);
-    const [advice = '', ...problems] = judge(history, directory).problems;
-    expect(problems).toEqual(['t, reader: 1 lost: record 1 of writer 0 (arrivals span 0..0)']);
-    const loaded = await loadHistory(advice.split(' -- ')[1]!);
-    expect(loaded).toEqual(history);
-    expect(judge(loaded, null)).toEqual({ problems, notes });
-  } finally {
-    fs.rmSync(directory, { recursive: true });
-  }
+  const history = buildHistory('t', 2, [good, read('0')]);
+  const [advice = '', ...problems] = judge(history, directory.path).problems;
+  expect(problems).toEqual(['t, reader: 1 lost: record 1 of writer 0 (arrivals span 0..0)']);
+  const loaded = await loadHistory(advice.split(' -- ')[1]!);
+  expect(loaded).toEqual(history);
+  expect(judge(loaded, null)).toEqual({ problems, notes });
 });

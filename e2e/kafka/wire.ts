@@ -63,6 +63,10 @@ export class Wire {
     for (const socket of this.#idle.keys()) socket.destroy();
   }
 
+  [Symbol.dispose](): void {
+    this.close();
+  }
+
   async #take(address: string): Promise<net.Socket> {
     for (const [socket, peer] of this.#idle) {
       if (peer === address && this.#idle.delete(socket)) return socket;

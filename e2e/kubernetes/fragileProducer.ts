@@ -17,7 +17,7 @@ export async function whileProducingThrough(
 ): Promise<void> {
   await sea.walrus(['topic', 'create', TOPIC]);
   const ip = assertDefined((await sea.pod(ordinal)).status.podIP, 'The pod has an address');
-  const wire = new Wire();
+  using wire = new Wire();
   let isOver = false;
   const produce = async (): Promise<void> => {
     while (!isOver) {
@@ -31,9 +31,5 @@ export async function whileProducingThrough(
       await pause(WRITE_INTERVAL_MS);
     }
   };
-  try {
-    await Promise.all([produce(), act().finally(() => (isOver = true))]);
-  } finally {
-    wire.close();
-  }
+  await Promise.all([produce(), act().finally(() => (isOver = true))]);
 }

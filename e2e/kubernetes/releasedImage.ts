@@ -14,16 +14,12 @@ export async function loadReleasedImage(kube: LocalCluster, commit: string): Pro
   const name = `walrus.local/walrus:released-${commit}`;
   const archive = path.join(cacheRoot(process.env), `released-${commit}.tar`);
   if (!fs.existsSync(archive)) {
-    const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'walrus-released-'));
-    try {
-      unpackSource(commit, folder);
-      // The script first installs what the release's lock file names.
-      const args = ['run', 'image', '--', '--out', `${archive}.new`, '--name', name];
-      await run('npm', args, { cwd: folder, timeoutMs: BUILD_MS_MAX });
-      fs.renameSync(`${archive}.new`, archive);
-    } finally {
-      fs.rmSync(folder, { recursive: true });
-    }
+    using folder = fs.mkdtempDisposableSync(path.join(os.tmpdir(), 'walrus-released-'));
+    unpackSource(commit, folder.path);
+    // The script first installs what the release's lock file names.
+    const args = ['run', 'image', '--', '--out', `${archive}.new`, '--name', name];
+    await run('npm', args, { cwd: folder.path, timeoutMs: BUILD_MS_MAX });
+    fs.renameSync(`${archive}.new`, archive);
   }
   await kube.loadImage(archive);
   return name;

@@ -70,32 +70,28 @@ async function useTopic(client: Client, { index }: Turn): Promise<void> {
 
 /** Writes with or without a new producer id, and commits for a group that is never used again. */
 async function useKafka({ index, address }: Turn): Promise<void> {
-  const wire = new Wire();
-  try {
-    const identity = await wire.send(address, 'InitProducerId', 1, { transactionalId: null });
-    const builder = new RecordBatchBuilder({ maxBytes: 2 * VALUE.length });
-    builder.appendValue(VALUE, Date.now());
-    const records = builder.finish(index % 2 === 0 ? { ...identity, baseSequence: 0 } : undefined);
-    const topicData = [{ name: LASTING_TOPIC, partitionData: [{ index: 0, records }] }];
-    const produced = await wire.send(address, 'Produce', 9, {
-      acks: -1,
-      timeoutMs: TIMEOUT_MS,
-      topicData,
-    });
-    assert.equal(produced.responses[0]?.partitionResponses[0]?.errorCode, 0);
-    const groupId = `once ${index}`;
-    const { host, port, errorCode } = await wire.send(address, 'FindCoordinator', 2, {
-      key: groupId,
-    });
-    assert.equal(errorCode, 0);
-    const topics = [
-      { name: LASTING_TOPIC, partitions: [{ partitionIndex: 0, committedOffset: index }] },
-    ];
-    const committed = await wire.send(`${host}:${port}`, 'OffsetCommit', 7, { groupId, topics });
-    assert.equal(committed.topics[0]?.partitions[0]?.errorCode, 0);
-  } finally {
-    wire.close();
-  }
+  using wire = new Wire();
+  const identity = await wire.send(address, 'InitProducerId', 1, { transactionalId: null });
+  const builder = new RecordBatchBuilder({ maxBytes: 2 * VALUE.length });
+  builder.appendValue(VALUE, Date.now());
+  const records = builder.finish(index % 2 === 0 ? { ...identity, baseSequence: 0 } : undefined);
+  const topicData = [{ name: LASTING_TOPIC, partitionData: [{ index: 0, records }] }];
+  const produced = await wire.send(address, 'Produce', 9, {
+    acks: -1,
+    timeoutMs: TIMEOUT_MS,
+    topicData,
+  });
+  assert.equal(produced.responses[0]?.partitionResponses[0]?.errorCode, 0);
+  const groupId = `once ${index}`;
+  const { host, port, errorCode } = await wire.send(address, 'FindCoordinator', 2, {
+    key: groupId,
+  });
+  assert.equal(errorCode, 0);
+  const topics = [
+    { name: LASTING_TOPIC, partitions: [{ partitionIndex: 0, committedOffset: index }] },
+  ];
+  const committed = await wire.send(`${host}:${port}`, 'OffsetCommit', 7, { groupId, topics });
+  assert.equal(committed.topics[0]?.partitions[0]?.errorCode, 0);
 }
 
 async function put({ address, tls }: Turn): Promise<void> {

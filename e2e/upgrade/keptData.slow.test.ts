@@ -156,20 +156,25 @@ for (const version of testedReleases()) {
   testOfHistory(
     `old data of ${version} stays before and after finalizing`,
     async () => {
-      const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'walrus-upgrade-'));
-      const command = checkOut(commit, path.join(directory, 'released'));
-      const application = await loadApplication(version, path.join(directory, 'application'));
+      using directory = fs.mkdtempDisposableSync(path.join(os.tmpdir(), 'walrus-upgrade-'));
+      const command = checkOut(commit, path.join(directory.path, 'released'));
+      const application = await loadApplication(version, path.join(directory.path, 'application'));
       const settings = ['--max-segment-age', '1s', '--shutdown-timeout', '5s'];
-      if (hasObjectStore(version)) settings.push('--object-store', path.join(directory, 'bucket'));
+      if (hasObjectStore(version))
+        settings.push('--object-store', path.join(directory.path, 'bucket'));
       // Since that release, nodes reject new ACLs while access control is off.
       if (releasedLevel(version) >= releasedLevel('0.10.0'))
         settings.push('--access-control', 'log');
-      const cluster = await Cluster.start({ nodesCount: 1, directory, command, settings });
+      const cluster = await Cluster.start({
+        nodesCount: 1,
+        directory: directory.path,
+        command,
+        settings,
+      });
       try {
         await upgrade(cluster, version, application);
       } finally {
         await cluster.end();
-        fs.rmSync(directory, { recursive: true, force: true });
       }
     },
     TEST_MS_MAX,

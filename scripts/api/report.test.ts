@@ -58,19 +58,15 @@ class Store {
 function open(options: Options): Store;`;
 
 test('reportEntry() has the exports and the types behind them, but no internals', () => {
-  const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'walrus-api-'));
-  try {
-    for (const [name, text] of Object.entries(FILES))
-      fs.writeFileSync(path.join(folder, name), text);
-    const entry = path.join(folder, 'index.ts');
-    const program = compileDeclarations([entry], {
-      target: ts.ScriptTarget.ES2024,
-      lib: ['lib.es2015.d.ts'],
-      types: [],
-      allowImportingTsExtensions: true,
-    });
-    expect(reportEntry(program, entry)).toBe(REPORT);
-  } finally {
-    fs.rmSync(folder, { recursive: true });
-  }
+  using folder = fs.mkdtempDisposableSync(path.join(os.tmpdir(), 'walrus-api-'));
+  for (const [name, text] of Object.entries(FILES))
+    fs.writeFileSync(path.join(folder.path, name), text);
+  const entry = path.join(folder.path, 'index.ts');
+  const program = compileDeclarations([entry], {
+    target: ts.ScriptTarget.ES2024,
+    lib: ['lib.es2015.d.ts'],
+    types: [],
+    allowImportingTsExtensions: true,
+  });
+  expect(reportEntry(program, entry)).toBe(REPORT);
 });

@@ -108,30 +108,28 @@ function packageFiles(root: string, folders: readonly string[], platform: Platfo
 
 /** The program: compiled again, so that nothing is in it that is not in the source any more. */
 function program(root: string, version: string): TarEntry[] {
-  const compiled = fs.mkdtempSync(path.join(os.tmpdir(), 'walrus-image-'));
-  try {
-    // TypeScript 7 is a native program, and a cross build installs the target's packages.
-    const tsc = path.join(root, 'node_modules', 'typescript', 'bin', 'tsc6');
-    const args = ['-p', 'tsconfig.build.json', '--outDir', compiled, '--declaration', 'false'];
-    execFileSync(process.execPath, [tsc, ...args], { cwd: root, stdio: ['ignore', 2, 2] });
-    execFileSync(process.execPath, ['scripts/image/bundleDev.ts', compiled], {
-      cwd: root,
-      stdio: ['ignore', 2, 2],
-    });
-    execFileSync(process.execPath, ['scripts/console.ts', path.join(compiled, 'console')], {
-      cwd: root,
-      stdio: ['ignore', 2, 2],
-    });
-    return [
-      text(`${APP}/package.json`, packageJson(root, version)),
-      ...manualFiles(root).map((name) => copyOf(path.join(root, name), `${APP}/${name}`)),
-      command(root),
-      { type: 'link', path: 'usr/bin/walrus', target: `../../${APP}/cli/walrus.mjs` },
-      ...filesIn(compiled).map((file) => copyOf(path.join(compiled, file), `${APP}/dist/${file}`)),
-    ];
-  } finally {
-    fs.rmSync(compiled, { recursive: true });
-  }
+  using compiled = fs.mkdtempDisposableSync(path.join(os.tmpdir(), 'walrus-image-'));
+  // TypeScript 7 is a native program, and a cross build installs the target's packages.
+  const tsc = path.join(root, 'node_modules', 'typescript', 'bin', 'tsc6');
+  const args = ['-p', 'tsconfig.build.json', '--outDir', compiled.path, '--declaration', 'false'];
+  execFileSync(process.execPath, [tsc, ...args], { cwd: root, stdio: ['ignore', 2, 2] });
+  execFileSync(process.execPath, ['scripts/image/bundleDev.ts', compiled.path], {
+    cwd: root,
+    stdio: ['ignore', 2, 2],
+  });
+  execFileSync(process.execPath, ['scripts/console.ts', path.join(compiled.path, 'console')], {
+    cwd: root,
+    stdio: ['ignore', 2, 2],
+  });
+  return [
+    text(`${APP}/package.json`, packageJson(root, version)),
+    ...manualFiles(root).map((name) => copyOf(path.join(root, name), `${APP}/${name}`)),
+    command(root),
+    { type: 'link', path: 'usr/bin/walrus', target: `../../${APP}/cli/walrus.mjs` },
+    ...filesIn(compiled.path).map((file) =>
+      copyOf(path.join(compiled.path, file), `${APP}/dist/${file}`),
+    ),
+  ];
 }
 
 function packageJson(root: string, version: string): string {

@@ -116,12 +116,8 @@ async function aclMatrix(session: Session): Promise<void> {
     .filter(([name]) => !name.startsWith('Sasl') && !PROBES.some(({ label }) => label === name))
     .map(([name, sample]): Probe => ({ label: name, name: name as ApiName, ...sample }));
   for (const [index, grants] of USERS.entries()) {
-    const wire = new Wire({ user: `user-${index}`, password: PASSWORD });
-    try {
-      for (const each of [...PROBES, ...samples]) await observe(session, wire, each, grants);
-    } finally {
-      wire.close();
-    }
+    using wire = new Wire({ user: `user-${index}`, password: PASSWORD });
+    for (const each of [...PROBES, ...samples]) await observe(session, wire, each, grants);
   }
 }
 

@@ -134,20 +134,16 @@ async function timingOf(session: Session, topic: string, wanted: Wanted): Promis
 async function idleConnections({ target }: Session): Promise<void> {
   const [address = ''] = target.addresses;
   const all = ['silent', 'idle'].map(async (kind) => {
-    const wire = new Wire();
+    using wire = new Wire();
     const socket = wire.open(address);
-    try {
-      if (kind === 'idle') await wire.send(address, 'ApiVersions', 0, {});
-      await pause(IDLE_MS);
-      const isOpen = !socket.destroyed;
-      const { errorCode } = await wire.send(address, 'ApiVersions', 0, {});
-      return {
-        action: `a connection that is ${kind} for ${IDLE_MS} ms`,
-        result: { isOpen, errorCode },
-      };
-    } finally {
-      wire.close();
-    }
+    if (kind === 'idle') await wire.send(address, 'ApiVersions', 0, {});
+    await pause(IDLE_MS);
+    const isOpen = !socket.destroyed;
+    const { errorCode } = await wire.send(address, 'ApiVersions', 0, {});
+    return {
+      action: `a connection that is ${kind} for ${IDLE_MS} ms`,
+      result: { isOpen, errorCode },
+    };
   });
   for (const each of await Promise.all(all)) target.observe(each);
 }

@@ -14,18 +14,11 @@ export interface Flow {
 
 /** Returns the advertised leaders of each topic's partitions. */
 export async function readLeaders(cluster: Cluster): Promise<Map<string, number[]>> {
-  const wire = new Wire();
-  try {
-    const { topics } = await wire.send(cluster.addresses[0] ?? '', 'Metadata', 9, { topics: null });
-    return new Map(
-      topics.map(({ name, partitions }) => [
-        name ?? '',
-        partitions.map(({ leaderId }) => leaderId),
-      ]),
-    );
-  } finally {
-    wire.close();
-  }
+  using wire = new Wire();
+  const { topics } = await wire.send(cluster.addresses[0] ?? '', 'Metadata', 9, { topics: null });
+  return new Map(
+    topics.map(({ name, partitions }) => [name ?? '', partitions.map(({ leaderId }) => leaderId)]),
+  );
 }
 
 /** Returns the flows whose records do not pass through exactly their topic's leaders. */

@@ -53,16 +53,12 @@ export async function startWalrusFor(profile: Profile, directory: string): Promi
 
 /** Tests expect a stop to be known at once. Walrus's nodes hear of it with their next heartbeat. */
 async function waitUntilFenced(nodeId: number, addresses: readonly string[]): Promise<void> {
-  const wire = new Wire();
-  try {
-    for (const address of addresses) {
-      await waitFor(`${address} knows that node ${nodeId} has stopped`, READY_MS_MAX, async () => {
-        const { brokers } = await wire.send(address, 'DescribeCluster', 0, {});
-        return brokers.every(({ brokerId }) => brokerId !== nodeId);
-      });
-    }
-  } finally {
-    wire.close();
+  using wire = new Wire();
+  for (const address of addresses) {
+    await waitFor(`${address} knows that node ${nodeId} has stopped`, READY_MS_MAX, async () => {
+      const { brokers } = await wire.send(address, 'DescribeCluster', 0, {});
+      return brokers.every(({ brokerId }) => brokerId !== nodeId);
+    });
   }
 }
 

@@ -30,26 +30,18 @@ test.each(RELEASES)('a store of $release opens whole, and accepts records', asyn
   const { release, startOffset } = expected;
   const directory = path.join(root, release);
   extractArchive(`node/io/testdata/store-${release}.json.br`, directory);
-  const store = await openStore({ directory });
-  try {
-    expect(store.topicNames().sort()).toEqual(['list', 'orders']);
-    expect(Array.from(store.topic('list').records(), ({ value }) => String(value))).toEqual([
-      'a',
-      'b',
-    ]);
-    const orders = store.topic('orders');
-    const kept = Array.from({ length: 30 - startOffset }, (_, index) => startOffset + index);
-    expect(
-      Array.from(orders.records(), ({ offset, key, value }) => [
-        offset,
-        String(key),
-        String(value),
-      ]),
-    ).toEqual(kept.map((offset) => [offset, `k${offset}`, `v${offset}`.padEnd(65_536, '.')]));
-    expect(orders.retention).toEqual(expected.retention);
-    expect(orders.cursor('billing').committedOffset).toBe(expected.billing);
-    expect(await orders.write('new')).toBe(30);
-  } finally {
-    await store.close();
-  }
+  await using store = await openStore({ directory });
+  expect(store.topicNames().sort()).toEqual(['list', 'orders']);
+  expect(Array.from(store.topic('list').records(), ({ value }) => String(value))).toEqual([
+    'a',
+    'b',
+  ]);
+  const orders = store.topic('orders');
+  const kept = Array.from({ length: 30 - startOffset }, (_, index) => startOffset + index);
+  expect(
+    Array.from(orders.records(), ({ offset, key, value }) => [offset, String(key), String(value)]),
+  ).toEqual(kept.map((offset) => [offset, `k${offset}`, `v${offset}`.padEnd(65_536, '.')]));
+  expect(orders.retention).toEqual(expected.retention);
+  expect(orders.cursor('billing').committedOffset).toBe(expected.billing);
+  expect(await orders.write('new')).toBe(30);
 });

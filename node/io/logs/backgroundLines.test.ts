@@ -39,19 +39,15 @@ test('a hung disk takes bounded memory, and the log says what is missing', () =>
 });
 
 test.each(['process.exit(1)', 'throw new Error()'])('the last lines survive %s', (end) => {
-  const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'walrus-log-'));
-  try {
-    const file = path.join(directory, 'log');
-    const program = `
+  using directory = fs.mkdtempDisposableSync(path.join(os.tmpdir(), 'walrus-log-'));
+  const file = path.join(directory.path, 'log');
+  const program = `
       const { ConsoleLogger } = require('./node/io/logs/consoleLogger.ts');
       const logger = new ConsoleLogger({ level: 'info', file: process.argv[1] });
       logger.stopBlocking();
       for (const message of ['one', 'two', 'three']) logger.log('info', message);
       ${end}`;
-    expect(spawnSync(process.execPath, ['-e', program, file]).status).toBe(1);
-    const found = fs.readFileSync(file, 'utf8').match(/one|two|three/g);
-    expect(found?.sort()).toEqual(['one', 'three', 'two']);
-  } finally {
-    fs.rmSync(directory, { recursive: true });
-  }
+  expect(spawnSync(process.execPath, ['-e', program, file]).status).toBe(1);
+  const found = fs.readFileSync(file, 'utf8').match(/one|two|three/g);
+  expect(found?.sort()).toEqual(['one', 'three', 'two']);
 });

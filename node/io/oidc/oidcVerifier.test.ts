@@ -187,23 +187,19 @@ test('keys are not fetched from an unsafe URL that discovery names', async () =>
 });
 
 test("without a url, only the issuer of the node's own token is trusted", async () => {
-  const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'walrus-oidc-'));
-  const file = path.join(directory, 'token');
+  using directory = fs.mkdtempDisposableSync(path.join(os.tmpdir(), 'walrus-oidc-'));
+  const file = path.join(directory.path, 'token');
   const parsed = oidcIssuers('').parse([
     `name=corp;audience=walrus;jwksUrl=${corp.url}/keys;tokenFile=${file}`,
   ]);
   const open = () => oidcVerifier(parsed.ok ? parsed.value : [], { clock, logger: SILENT });
-  try {
-    await expect(open()).rejects.toThrow(`Cannot use the token ${file}`);
-    fs.writeFileSync(file, corp.token({ iss: undefined }));
-    await expect(open()).rejects.toThrow('it names no issuer');
-    fs.writeFileSync(file, `${corp.token({ iss: 'cluster' })}\n`);
-    const own = await open();
-    expect(await own(corp.token({ iss: 'cluster' }))).toMatchObject(ANN);
-    await expect(own(corp.token())).rejects.toThrow('its issuer is not trusted');
-  } finally {
-    fs.rmSync(directory, { recursive: true });
-  }
+  await expect(open()).rejects.toThrow(`Cannot use the token ${file}`);
+  fs.writeFileSync(file, corp.token({ iss: undefined }));
+  await expect(open()).rejects.toThrow('it names no issuer');
+  fs.writeFileSync(file, `${corp.token({ iss: 'cluster' })}\n`);
+  const own = await open();
+  expect(await own(corp.token({ iss: 'cluster' }))).toMatchObject(ANN);
+  await expect(own(corp.token())).rejects.toThrow('its issuer is not trusted');
 });
 
 test.each([
