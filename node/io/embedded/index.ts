@@ -99,7 +99,7 @@ export async function openStore(options: OpenStoreOptions): Promise<EmbeddedStor
     restore = false,
   } = checkOptions(OPTIONS, options);
   installZlib(zlib);
-  return openEmbedded({
+  return await openEmbedded({
     // A restore must not create a directory that would later pass for an empty store.
     disk: readOnly
       ? openReadOnlyDisk(directory)
