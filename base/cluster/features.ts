@@ -21,6 +21,8 @@ export const FEATURES = {
   leaderWaits: 11,
   /** Offsets remember how many partitions their topic had at the group's first commit. */
   firstPartitionCounts: 11,
+  /** A user's record says whether an operator has generated its password. */
+  passwordOrigins: 11,
 } as const;
 
 export type Feature = keyof typeof FEATURES;

@@ -26,6 +26,7 @@ import type {
   NodeSetup,
   NodeStatus,
   NodeZone,
+  PasswordOrigin,
   Teams,
   UpgradeStatus,
   UserResult,
@@ -77,6 +78,7 @@ import {
   nodeIdOf,
   recoveryRequestOf,
   tailPositionOf,
+  isGeneratedOf,
   teamsOf,
   topicRestoreOf,
   userOf,
@@ -360,6 +362,20 @@ export class AdminApi {
     return { name };
   }
 
+  /** Says whether an operator has generated a user's password. */
+  passwordOrigin(name: string): PasswordOrigin {
+    const user = this.#opened().metadata.state.users.get(name);
+    return { isGenerated: user?.isPasswordGenerated ?? null };
+  }
+
+  /** @throws {WalrusError} MALFORMED, USER_NOT_FOUND, FEATURE_UNAVAILABLE. */
+  async setPasswordOrigin(name: string, body: unknown): Promise<PasswordOrigin> {
+    const isGenerated = isGeneratedOf(body);
+    if (this.passwordOrigin(name).isGenerated !== isGenerated)
+      await this.#propose({ type: 'SetPasswordOrigin', name, isGenerated });
+    return { isGenerated };
+  }
+
   /**
    * Sets what clients of further listeners are told to connect to for a node.
    * @throws {WalrusError} MALFORMED, FEATURE_UNAVAILABLE; TIMED_OUT: outcome unknown; reasons
@@ -387,7 +403,7 @@ export class AdminApi {
   }
 
   async #propose(
-    command: CommandOf<'SetListenerAddresses' | 'SetZone' | 'SetTeams'>,
+    command: CommandOf<'SetListenerAddresses' | 'SetZone' | 'SetTeams' | 'SetPasswordOrigin'>,
   ): Promise<void> {
     const result = await this.#opened().metadata.propose(command);
     if (result.ok) return;

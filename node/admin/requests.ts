@@ -62,6 +62,7 @@ const LEADERSHIP = openObject({ to: optional(nullable(NODE_ID)), epoch: count })
 const VOTERS = openObject({ metadataVoters: count, epoch: count });
 const USER = openObject({ sha256: VERIFIER, sha512: VERIFIER });
 const TAIL = openObject({ from: optional(nullable(openObject({ cut: number, count: number }))) });
+const ORIGIN = openObject({ isGenerated: boolean });
 const TEAMS = openObject({ teams: list(openObject({ name: string, prefixes: list(string) })) });
 /** It rejects unknown fields: a restore that ignored an option would restore something else. */
 const TOPIC_RESTORE = object({
@@ -173,6 +174,10 @@ export function topicRestoreOf(body: unknown): TopicRestoreRequest {
 export function tailPositionOf(body: unknown): TailPosition | null {
   const { from = null } = checkBody(TAIL, body);
   return from === null ? null : { cut: from.cut, count: from.count };
+}
+
+export function isGeneratedOf(body: unknown): boolean {
+  return checkBody(ORIGIN, body).isGenerated;
 }
 
 export function teamsOf(body: unknown): Team[] {

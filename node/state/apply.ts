@@ -23,7 +23,7 @@ import { deleteGroup } from './handlers/deleteGroup.ts';
 import { deleteTopic } from './handlers/deleteTopic.ts';
 import { applyShareCommand } from './handlers/shares.ts';
 import { setTeams } from './handlers/teams.ts';
-import { deleteUser, endSession, putUser } from './handlers/users.ts';
+import { deleteUser, endSession, putUser, setPasswordOrigin } from './handlers/users.ts';
 import { expireGroups, markIdleGroups } from './handlers/idleGroups.ts';
 import { markDiskLost } from './handlers/markDiskLost.ts';
 import { nameCoordinator } from './handlers/nameCoordinator.ts';
@@ -150,6 +150,8 @@ function dispatch(state: MutableMetadata, command: Command): ApplyResult {
       return deleteUser(state, command);
     case 'EndSession':
       return endSession(state, command);
+    case 'SetPasswordOrigin':
+      return setPasswordOrigin(state, command);
     case 'AlterRules':
     case 'AlterHostRules':
       return alterAcls(state, command);

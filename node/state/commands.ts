@@ -223,6 +223,8 @@ export type Command =
   | { readonly type: 'DeleteUser'; readonly name: string; readonly unchangedSince: LogIndex }
   /** Revokes the user's session token with this expiry. */
   | { readonly type: 'EndSession'; readonly name: string; readonly expiresAtMs: number }
+  /** Records whether an operator has generated the user's password. */
+  | { readonly type: 'SetPasswordOrigin'; readonly name: string; readonly isGenerated: boolean }
   /** Replaces the teams. */
   | { readonly type: 'SetTeams'; readonly teams: readonly Team[] }
   /** First removes, then adds; ACLs that are gone or there already are no mistake. */

@@ -92,6 +92,7 @@ const COMMAND_FEATURES: { readonly [T in CommandType]?: EarlierFeature | Feature
   ReserveSchemaIds: 'schemaRegistry',
   MoveSchemaIds: 'schemaIdRanges',
   SetLeaseExtension: 'leaseExtensions',
+  SetPasswordOrigin: 'passwordOrigins',
 };
 
 /** The level that a cluster must have before a command may be proposed. */

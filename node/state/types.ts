@@ -264,6 +264,8 @@ export interface StoredUser extends UserRecord {
   readonly createdAt: LogIndex;
   /** The expiries of tokens that it has signed out of (endedSessions.ts). */
   readonly endedSessions?: readonly number[] | undefined;
+  /** Absent for a password from before feature level 11, until an operator says. */
+  readonly isPasswordGenerated?: boolean | undefined;
 }
 
 /** The whole state, read-only for everyone but `apply`. */

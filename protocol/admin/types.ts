@@ -474,6 +474,12 @@ export interface Teams {
   readonly teams: readonly Team[];
 }
 
+/** GET and PUT /admin/v1/users/NAME/origin. */
+export interface PasswordOrigin {
+  /** Whether an operator has generated the user's password; null if that was never recorded. */
+  readonly isGenerated: boolean | null;
+}
+
 /** The body of `PUT nodes/N/zone`. The response has the zone that holds. */
 export interface NodeZone {
   readonly zone: string;

@@ -54,10 +54,7 @@ export function adminRoutes(api: AdminApi, gate?: RequestHandler): Router {
     '/voters',
     answer(({ body }) => api.setVoters(body)),
   );
-  router.put(
-    '/users/:user',
-    answer(({ params, body }) => api.putUser(String(params['user']), body)),
-  );
+  addUserRoutes(router, api);
   router.get(
     '/upgrade',
     answer(() => api.upgrade(false)),
@@ -69,6 +66,21 @@ export function adminRoutes(api: AdminApi, gate?: RequestHandler): Router {
   addBackupRoutes(router, api);
   router.use(refuse);
   return express.Router().use('/admin/v1', router);
+}
+
+function addUserRoutes(router: Router, api: AdminApi): void {
+  router.put(
+    '/users/:user',
+    answer(({ params, body }) => api.putUser(String(params['user']), body)),
+  );
+  router.get(
+    '/users/:user/origin',
+    answer(({ params }) => api.passwordOrigin(String(params['user']))),
+  );
+  router.put(
+    '/users/:user/origin',
+    answer(({ params, body }) => api.setPasswordOrigin(String(params['user']), body)),
+  );
 }
 
 function addBackupRoutes(router: Router, api: AdminApi): void {

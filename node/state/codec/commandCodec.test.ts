@@ -104,6 +104,7 @@ describe('encodeCommand() and decodeCommand()', () => {
       SetTeams: 225,
       DetachAncestor: 226,
       SetLeaseExtension: 230,
+      SetPasswordOrigin: 231,
       RestoreReplicas: 60,
       StopAwaiting: 61,
       StartShares: 75,

@@ -129,6 +129,7 @@ export const COMMAND_NUMBERS = {
   SetTeams: 225,
   DetachAncestor: 226,
   SetLeaseExtension: 230,
+  SetPasswordOrigin: 231,
 } as const satisfies Record<CommandType, number>;
 
 const TYPES_BY_NUMBER: ReadonlyMap<number, CommandType> = new Map(

@@ -178,6 +178,7 @@ export const COMMAND_FIELDS: {
   PutUser: struct({ user: USER, unchangedSince: LOG_INDEX }),
   DeleteUser: struct({ name: text, unchangedSince: LOG_INDEX }),
   EndSession: struct({ name: text, expiresAtMs: u64 }),
+  SetPasswordOrigin: struct({ name: text, isGenerated: bool }),
   AlterRules: struct({ remove: list(ACL), add: list(ACL), unchangedSince: LOG_INDEX }),
   AlterHostRules: struct({
     remove: list(HOST_ACL),

@@ -121,6 +121,7 @@ const USER: Field<StoredUser> = struct({
   changedAt: LOG_INDEX,
   createdAt: since(LEVEL_3_VERSION, LOG_INDEX, logIndex(0)),
   endedSessions: added(LEVEL_10_VERSION, list(u64)),
+  isPasswordGenerated: added(LEVEL_11_VERSION, bool),
 });
 const USER_QUOTAS = struct({
   principal: text,

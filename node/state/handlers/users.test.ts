@@ -122,3 +122,14 @@ test('the ACLs of a deleted user stay', () => {
   const subject = cluster(put('alice'), alter({ add: [RULE] }), remove('alice'));
   expect([subject.state.users.size, subject.state.acls.size]).toEqual([0, 1]);
 });
+
+test('a password counts as generated until it changes, and has no origin below level 11', () => {
+  const boots = [{ diskId: place(1).diskId, bootEpoch: 1 }];
+  const mark = { type: 'SetPasswordOrigin', name: 'alice', isGenerated: true } as const;
+  const subject = cluster(put('alice'));
+  const origins = [subject.state.users.get('alice')?.isPasswordGenerated];
+  subject.ok({ type: 'RaiseFeatureLevel', level: 11, boots });
+  for (const command of [mark, put('alice'), put('alice', 2)])
+    origins.push(subject.ok(command).state.users.get('alice')?.isPasswordGenerated);
+  expect(origins).toEqual([undefined, true, true, false]);
+});

@@ -1,7 +1,8 @@
-/** PutUser, DeleteUser and EndSession: who can sign in, by which password. */
+/** The commands about users: who can sign in, by which password. */
 import { isAbsent, userNameProblem } from '../../../base/access/access.ts';
 import type { ScramVerifier, UserRecord } from '../../../base/access/access.ts';
 import { bytesEqual } from '../../../base/binary/bytes.ts';
+import { supports } from '../../../base/cluster/features.ts';
 import { SCRAM_ITERATIONS, SCRAM_ITERATIONS_MAX } from '../../../base/cluster/limits.ts';
 import type { LogIndex } from '../../../base/units.ts';
 import { hadFeature, neededLevelOf } from '../earlierLevels.ts';
@@ -32,6 +33,7 @@ export function putUser(
     return refuse('LIMIT_REACHED', `Cannot create user ${name}: there are ${MAX_USERS} already`);
   }
   state.putUser(user);
+  if (supports(state, 'passwordOrigins')) setPasswordOrigin(state, { name, isGenerated: false });
   return done();
 }
 
@@ -55,6 +57,17 @@ export function endSession(
   const user = state.users.get(name);
   if (user !== undefined)
     state.users.set(name, { ...user, endedSessions: withEndedSession(user, expiresAtMs) });
+  return done();
+}
+
+/** It leaves the password as it is, so the user's sessions and connections continue. */
+export function setPasswordOrigin(
+  state: MutableMetadata,
+  { name, isGenerated }: Omit<CommandOf<'SetPasswordOrigin'>, 'type'>,
+): ApplyResult {
+  const user = state.users.get(name);
+  if (user === undefined) return refuse('USER_NOT_FOUND', `There is no user ${name}`);
+  state.users.set(name, { ...user, isPasswordGenerated: isGenerated });
   return done();
 }
 

@@ -292,6 +292,11 @@ const BY_TYPE: { readonly [T in CommandType]: fc.Arbitrary<Command> } = {
   }),
   DeleteUser: fc.record({ ...typed('DeleteUser'), name: text, unchangedSince: anIndex }),
   EndSession: fc.record({ ...typed('EndSession'), name: text, expiresAtMs: fc.nat() }),
+  SetPasswordOrigin: fc.record({
+    ...typed('SetPasswordOrigin'),
+    name: text,
+    isGenerated: fc.boolean(),
+  }),
   AlterRules: fc.record({
     ...typed('AlterRules'),
     remove: manyAcls,

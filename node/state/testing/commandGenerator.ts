@@ -488,6 +488,14 @@ const MAKERS: {
       expiresAtMs: between(random, 1, 100),
     }),
   ],
+  SetPasswordOrigin: [
+    1,
+    ({ random }) => ({
+      type: 'SetPasswordOrigin',
+      name: pick(random, USERS),
+      isGenerated: pick(random, [false, true]),
+    }),
+  ],
   AlterRules: [3, makeAcls],
   AlterUserLimits: [
     1,
