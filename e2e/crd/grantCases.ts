@@ -10,7 +10,11 @@ export const GRANT_CREATIONS = [
   { spec: beside({ readTopics: ['shop-orders', 'public.*', '*'] }) },
   { spec: beside({ subjectPrefixes: ['com.billing.', 'billing/'] }) },
   { spec: beside({ subjectPrefixes: ['billing/*'] }), refusal: 'must be a prefix that ends with' },
-  { spec: { grants: [SHOP] }, refusal: 'grants need security.accessControl' },
+  { spec: { grants: [SHOP] } },
+  {
+    spec: { security: { accessControl: 'Log' }, grants: [SHOP] },
+    refusal: 'grants need security.accessControl',
+  },
   { spec: beside({ prefixes: ['shop-eu-'] }), refusal: 'the prefixes of two namespaces' },
   { spec: beside({ prefixes: ['billing'] }), refusal: 'must be a prefix that ends with' },
   { spec: beside({ prefixes: ['billing-*'] }), refusal: 'must be a prefix that ends with' },

@@ -30,8 +30,9 @@ export const LOGIN_CREATIONS = [
       authentication: { required: true, mechanisms: ['PLAIN'], allowPlaintext: true },
     }),
   },
+  { spec: { security: only('SCRAM-SHA-256') } },
   {
-    spec: { security: only('SCRAM-SHA-256') },
+    spec: { security: { accessControl: 'Disabled', ...only('SCRAM-SHA-256') } },
     refusal: 'required authentication needs accessControl',
   },
   {
@@ -52,7 +53,13 @@ export const LOGIN_CREATIONS = [
     refusal: 'clientCertificates needs tls',
   },
   { spec: listener(only('PLAIN', 'CERTIFICATE')), refusal: 'no mechanism is usable' },
-  { spec: listener({ tls: 'Required' }), refusal: 'a listener with tls needs' },
+  { spec: listener({ tls: 'Required' }) },
+  { spec: { listeners: { external: [{ ...OUTSIDE, security: { tls: 'Required' } }] } } },
+  { spec: listener({ tls: 'Required' }, { accessControl: 'Disabled', tls: TLS }) },
+  ...[{ accessControl: 'Disabled' }, { tls: { clients: 'Disabled' } }].map((security) => ({
+    spec: listener({ tls: 'Required' }, security),
+    refusal: 'a listener with tls needs',
+  })),
   {
     spec: listener(MTLS, { tls: { clients: 'Optional' } }),
     refusal: 'a listener with clientCertificates needs',

@@ -50,7 +50,11 @@ export const POD_CREATIONS: readonly { spec: Fields; refusal?: string }[] = [
   { spec: on443('LoadBalancer') },
   { spec: on443('NodePort'), refusal: 'advertisedPort needs the type' },
   { spec: withClientCa({ clients: 'Required' }) },
-  { spec: withClientCa({}), refusal: 'clientCaSecretName needs TLS for clients' },
+  { spec: withClientCa({}) },
+  {
+    spec: withClientCa({ clients: 'Disabled' }),
+    refusal: 'clientCaSecretName needs TLS for clients',
+  },
   {
     spec: withClientCa({ clients: 'Required', clientCertificates: true }),
     refusal: 'clientCaSecretName and clientCertificates are mutually exclusive',

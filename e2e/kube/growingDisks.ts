@@ -59,6 +59,7 @@ interface Volume {
   readonly spec: {
     readonly storageClassName?: string;
     readonly capacity: { readonly storage: string };
+    readonly persistentVolumeReclaimPolicy: string;
     readonly local?: { readonly path: string };
   };
   readonly status: { readonly phase?: string };
@@ -111,8 +112,10 @@ export class GrowingDisks {
       if (volume === undefined) await this.#make(claim);
       else if (claim.spec.volumeName !== undefined) await this.#resize(claim, volume);
     }
-    for (const volume of volumes)
-      if (volume.status.phase === 'Released') await this.#remove(volume);
+    for (const volume of volumes) {
+      const isErasable = volume.spec.persistentVolumeReclaimPolicy === 'Delete';
+      if (volume.status.phase === 'Released' && isErasable) await this.#remove(volume);
+    }
   }
 
   async #list<T extends Claim | Volume>(kind: string): Promise<readonly T[]> {

@@ -76,7 +76,7 @@ testOfHistory(
       await sea.helmInstall(['--reset-then-reuse-values']);
       await sea.becomes('Ready', 'VersionTooOld');
       const objects = await describeObjects();
-      expect(objects.join()).not.toMatch(/sea-access|sea-ca|client-port-default/);
+      expect(objects.join()).not.toMatch(/sea-access|sea-ca/);
       await sea.says('UpgradeBlocked', /Nodes run 0\.8\.0.* from 0\.9\.0/);
       await delay(CALM_MS);
       expect(await sea.uids()).toEqual(pods);

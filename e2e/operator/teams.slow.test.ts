@@ -69,7 +69,7 @@ async function reconcile(grants: readonly object[]): Promise<string> {
   const term = { isHeld: true, signal: new AbortController().signal };
   const applier = new Applier({ api: {} as KubeApi, admin, term, logger: SILENT });
   await keepTeams({ applier, logger: SILENT }, observed);
-  return grantsEnforced(observed)[1];
+  return grantsEnforced(observed)?.[1] ?? '';
 }
 
 /** @returns the error's message, or null. */

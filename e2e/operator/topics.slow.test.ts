@@ -10,7 +10,6 @@ import { SILENT } from '../../base/system/log.ts';
 import { connect } from '../../client/index.ts';
 import type { Client } from '../../client/index.ts';
 import { RealClock } from '../../node/io/process/realClock.ts';
-import { CLIENT_DEFAULT_ANNOTATION } from '../../operator/api/securityDefaults.ts';
 import {
   API_VERSION,
   KIND,
@@ -51,7 +50,7 @@ const CLUSTER = {
   metadata: {
     ...METADATA,
     name: 'sea',
-    annotations: { [OPERATOR_ANNOTATION]: LEASE, [CLIENT_DEFAULT_ANNOTATION]: 'Open' },
+    annotations: { [OPERATOR_ANNOTATION]: LEASE },
   },
 } as unknown as WalrusCluster;
 
@@ -200,6 +199,7 @@ test(
       ...world,
       lease: LEASE,
       connect: connectTopics,
+      admin: {} as never,
       resyncMs: 1000,
       applier: new Applier({ ...world, admin: {} as never }),
       events: new EventRecorder({ ...world, identity: 'a', onIrreversible: () => undefined }),

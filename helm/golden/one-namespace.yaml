@@ -85,7 +85,7 @@ rules:
     verbs: [create]
   - apiGroups: ['']
     resources: [persistentvolumeclaims]
-    verbs: [get, list, watch, patch, delete]
+    verbs: [get, list, watch, create, patch, delete]
   - apiGroups: ['']
     resources: [services, serviceaccounts]
     verbs: [get, list, watch, create, patch, delete]

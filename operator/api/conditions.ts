@@ -14,7 +14,8 @@ const SURVIVAL_REASONS = {
   Redundant: 'Reads and writes would continue after the loss of any one such failure domain.',
   UnreplicatedTopics:
     'The topics in the message have one replica. Set `spec.replicas` of their WalrusTopic to 3, or run `walrus topic alter TOPIC --replication-factor 3`.',
-  SingleDomain: 'All nodes share one failure domain. Hosts without a zone label count as one zone.',
+  SingleDomain:
+    'All nodes share one failure domain. If no host has a zone label, SurvivesZoneLoss is absent.',
   CriticalDomains:
     'Some domain is indispensable: nodes are down, there are too few domains, or replicas are still moving. Once set during a rolling restart, it stays until the restart ends or stops.',
   ...UNREADABLE_REASONS,
@@ -23,8 +24,9 @@ const SURVIVAL_REASONS = {
 
 /**
  * The conditions of a WalrusCluster and their reasons: what each means and what to do about it.
- * docs/kubernetes-reference.md is generated from this table. The operator sets every condition in
- * its first pass. A condition is Unknown while the nodes cannot be asked about it.
+ * docs/kubernetes-reference.md is generated from this table. The operator sets the conditions in
+ * its first pass, except those of features that the cluster does not use. A condition is Unknown
+ * while the nodes cannot be asked about it.
  */
 export const CONDITION_REASONS = {
   Ready: {
@@ -143,6 +145,8 @@ export const CONDITION_REASONS = {
   },
   ConfigurationValid: {
     Valid: 'The spec is applied, or is being applied.',
+    AccessModeMissing:
+      'The client port of the running cluster is more open than the defaults of the fields that spec.security leaves out. Write those fields, as the message says. Until then, the cluster keeps its port and its version. It still heals, and other changes continue.',
     ScaleInRefused:
       'A node cannot be decommissioned: the others lack free space, or a replication factor exceeds the remaining nodes. Fix the cause or revert spec.replicas. Retried at least every minute; other changes continue.',
     VolumesCannotGrow:
@@ -156,13 +160,22 @@ export const CONDITION_REASONS = {
     CertificateUnusable:
       'The certificate for spec.security.tls is missing or invalid. Nodes keep their TLS settings until it is fixed.',
     ForeignObject:
-      'Required object names are taken, or the volume claims belong to several clusters. Delete the objects in the message, or rename the WalrusCluster.',
+      'Required object names are taken, the volume claims belong to several clusters, or a node has several volumes. Follow the message, or rename the WalrusCluster.',
     Refused:
       'The API server, a quota or an admission webhook rejected an object, the nodes would reject a setting, or the version could not open the data. Fix the spec or the policy. The operator retries, and restarts no pod meanwhile.',
     ForeignMember:
       'A node that is not a pod of the cluster has joined it through an open peer port. Decommission that node, and treat the records as disclosed. No node is added meanwhile; other changes continue.',
     BootstrapDiskLost:
       'The disk on which the cluster started is gone, and no node knows the cluster. Bring the old volumes back. Or start again without their data: delete the WalrusCluster and its volume claims, and create it again without the annotations `walrus.io/cluster-id` and `walrus.io/bootstrap-disk`.',
+  },
+  VolumesRetained: {
+    Retained:
+      'The bound volumes outlive their claims and their namespace. The condition is absent with spec.storage.retention.onDelete: Delete.',
+    NoVolumes: 'No claim is bound yet, or Kubernetes is still binding one.',
+    Forbidden:
+      'An operator of one namespace may not change volumes. Use a StorageClass with reclaimPolicy: Retain.',
+    Refused:
+      'The API server or an admission webhook rejected the change of a volume or a claim. The operator retries; other changes continue.',
   },
   PortsClosed: {
     AllClosed:
@@ -177,7 +190,6 @@ export const CONDITION_REASONS = {
   },
   CertificatesValid: {
     Valid: "The nodes' certificate is valid until status.certificates.expiresAt.",
-    NotRequested: 'No port has TLS.',
     NoCertificate: 'No pod mounts a readable certificate yet: see ConfigurationValid.',
     ExpiresSoon:
       "The nodes' certificate has under a fifth of its lifetime, and at most 30 days, left. Renew it, check its issuer, or confirm the new CA. This does not affect Ready.",
@@ -188,7 +200,6 @@ export const CONDITION_REASONS = {
     RetiringOldCa: 'The new CA has signed. The old one is removed within ten minutes.',
   },
   GrantsEnforced: {
-    NotRequested: 'spec.grants is empty.',
     Enforced:
       "The nodes enforce the grants' storage quotas, and each team has one share of the schema registry.",
     Pending:
@@ -198,7 +209,6 @@ export const CONDITION_REASONS = {
     NotReported: 'No metadata leader has been reachable since the spec changed.',
   },
   Monitored: {
-    NotRequested: 'spec.monitoring enables nothing. Pods always have scrape annotations.',
     Created: 'The monitoring objects exist.',
     Pending: 'The monitoring objects do not exist yet.',
     Refused:
@@ -208,7 +218,6 @@ export const CONDITION_REASONS = {
     ForeignObject: 'A required object name is taken. Delete or rename that object.',
   },
   ListenersReady: {
-    NotRequested: 'No external listeners are configured.',
     Told: 'Every node advertises an address on every external listener.',
     Pending:
       'A listener is waiting for a restart, a load balancer or a host. Other changes continue.',
@@ -216,7 +225,6 @@ export const CONDITION_REASONS = {
       'The cluster has not accepted the addresses, because no metadata leader is reachable. It advertises internal addresses while the operator retries.',
   },
   ObjectStoreReady: {
-    NotRequested: 'spec.objectStore is not set.',
     Uploading: 'The nodes can use the store, and know of no damage.',
     CredentialsExpiring:
       'The store works, but its shared access signature expires soon. Replace it in the Secret; the pods need no restart.',
@@ -241,7 +249,6 @@ export const CONDITION_REASONS = {
     Copying: 'Backups work, but still need the store that the cluster was restored from.',
   },
   Restored: {
-    NotRequested: 'spec.restore is not set.',
     Pending:
       'The first node is starting or reading the backup, or no metadata leader is reachable.',
     FromBackup: 'The cluster began with the backup in status.restoredFrom.',

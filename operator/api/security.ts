@@ -81,7 +81,7 @@ export function clientNamespacesOf({
   return named && [...new Set([...named, ...grants.map(({ namespace }) => namespace)])];
 }
 
-/** Whether the operator's CA outlives the WalrusCluster. It does when the volumes do. */
-export function retainsAuthority({ spec }: WalrusCluster): boolean {
+/** Whether the volumes outlive the WalrusCluster, and with them its CA and admin token. */
+export function retainsVolumes({ spec }: WalrusCluster): boolean {
   return spec.storage.retention?.onDelete !== 'Delete';
 }

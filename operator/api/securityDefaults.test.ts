@@ -1,41 +1,75 @@
 import { expect, test } from '@jest/globals';
-import { CLIENT_DEFAULT_ANNOTATION, withSecurityDefaults } from './securityDefaults.ts';
+import { formatPortNote, parsePortNote } from './clientPort.ts';
+import { withSecurityDefaults } from './securityDefaults.ts';
 import type { WalrusCluster } from './walrusCluster.ts';
 
-/** As `TLS of clients, nodes and http; access control; whether clients must authenticate`. */
-function resolve(recorded: string | undefined, security: object | undefined): string {
-  const annotations = recorded === undefined ? {} : { [CLIENT_DEFAULT_ANNOTATION]: recorded };
-  const cluster = { metadata: { annotations }, spec: { security } } as unknown as WalrusCluster;
-  const {
-    tls,
-    accessControl = 'Disabled',
-    authentication,
-  } = withSecurityDefaults(cluster).spec.security ?? {};
-  return `${tls?.clients} ${tls?.nodes} ${tls?.http}; ${accessControl}; ${authentication?.required ?? false}`;
+/** @param note - How the cluster runs; undefined if it is new. */
+function resolve(note: string | undefined, security: object | undefined): WalrusCluster {
+  const port = parsePortNote(note);
+  const cluster = { spec: { security, image: 'new' } } as unknown as WalrusCluster;
+  return withSecurityDefaults(cluster, port === null ? null : { port, image: 'old' });
 }
 
-const CLOSED = 'Required Required Optional; Enforced; true';
-const OPEN = 'Disabled Required Optional; Disabled; false';
+function noteOf({ spec }: WalrusCluster): string {
+  const { tls, accessControl = 'Disabled', authentication } = spec.security ?? {};
+  return [accessControl, tls?.clients, authentication?.required ?? false].join();
+}
+
+const CLOSED = 'Enforced,Required,true';
+const OPEN = 'Disabled,Disabled,false';
+const ENFORCED = { accessControl: 'Enforced' };
 
 test.each([
-  ['Closed', undefined, CLOSED],
   [undefined, undefined, CLOSED],
+  [undefined, { superUsers: ['ann'] }, CLOSED],
+  [undefined, { tls: { dnsNames: ['example.com'] } }, CLOSED],
+  [undefined, ENFORCED, CLOSED],
+  [undefined, { accessControl: 'Disabled' }, OPEN],
+  [undefined, { accessControl: 'Log' }, 'Log,Required,false'],
+  [undefined, { tls: { clients: 'Disabled' } }, 'Enforced,Disabled,true'],
+  [undefined, { authentication: { required: false } }, 'Enforced,Required,false'],
   ['open', undefined, CLOSED],
-  ['Closed', { superUsers: ['ann'] }, CLOSED],
-  ['Closed', { tls: { dnsNames: ['example.com'] } }, CLOSED],
-  ['Closed', { accessControl: 'Enforced' }, CLOSED],
-  ['Closed', { accessControl: 'Disabled' }, OPEN],
-  ['Closed', { accessControl: 'Log' }, 'Required Required Optional; Log; false'],
-  ['Closed', { tls: { clients: 'Disabled' } }, 'Disabled Required Optional; Enforced; true'],
-  ['Closed', { tls: { nodes: 'Disabled' } }, 'Required Disabled Optional; Enforced; true'],
+  [CLOSED, undefined, CLOSED],
+  [CLOSED, { accessControl: 'Disabled' }, OPEN],
+  [OPEN, { accessControl: 'Disabled' }, OPEN],
+  [OPEN, ENFORCED, CLOSED],
+  ['Log,Optional,false', ENFORCED, CLOSED],
+  ['Enforced,Optional,true', ENFORCED, CLOSED],
+  [OPEN, { accessControl: 'Log', tls: { clients: 'Optional' } }, 'Log,Optional,false'],
+])('a cluster that runs as %s, with %j, gets %s and its image', (note, security, wanted) => {
+  const cluster = resolve(note, security);
+  const { spec, running } = cluster;
+  expect([noteOf(cluster), spec.image, running?.unstated ?? []]).toEqual([wanted, 'new', []]);
+  expect(spec.security?.tls).toMatchObject({ nodes: 'Required', http: 'Optional' });
+});
+
+test.each([
+  [OPEN, undefined, OPEN, ['accessControl: Disabled']],
+  [OPEN, { authentication: { required: true } }, OPEN, ['accessControl: Disabled']],
+  [OPEN, { accessControl: 'Log' }, 'Log,Disabled,false', ['tls: {clients: Disabled}']],
+  [OPEN, { tls: { clients: 'Optional' } }, 'Disabled,Optional,false', ['accessControl: Disabled']],
   [
-    'Closed',
-    { authentication: { required: false } },
-    'Required Required Optional; Enforced; false',
+    'Log,Optional,true',
+    undefined,
+    'Log,Optional,true',
+    ['accessControl: Log', 'tls: {clients: Optional}', 'authentication: {required: true}'],
   ],
-  ['Open', undefined, OPEN],
-  ['Open', { accessControl: 'Enforced' }, 'Disabled Required Optional; Enforced; false'],
-  ['Open', { tls: { clients: 'Required' } }, 'Required Required Optional; Disabled; false'],
-])('withSecurityDefaults() with the record %s turns %j into %s', (recorded, security, wanted) => {
-  expect(resolve(recorded, security)).toBe(wanted);
+  [
+    'Enforced,Disabled,false',
+    ENFORCED,
+    'Enforced,Disabled,false',
+    ['tls: {clients: Disabled}', 'authentication: {required: false}'],
+  ],
+])('a cluster that runs as %s, with %j, stays %s and asks for %j', (note, given, wanted, asked) => {
+  const cluster = resolve(note, given);
+  const { spec, running } = cluster;
+  expect([noteOf(cluster), spec.image, running?.unstated]).toEqual([wanted, 'old', asked]);
+});
+
+test('a note reads as it was written, and a closed port needs none', () => {
+  const notes = [OPEN, 'Log,Optional,true', CLOSED].map((note) => {
+    const port = parsePortNote(note);
+    return port && formatPortNote(port);
+  });
+  expect(notes).toEqual([OPEN, 'Log,Optional,true', null]);
 });

@@ -25,9 +25,9 @@ export const USER_REASONS = {
   NotEnabled:
     'The WalrusCluster does not accept this token or certificate. The message names the field to set.',
   NotEnforced:
-    'Access control of the WalrusCluster is off, so anybody may do anything, and new ACLs are not stored. The credentials and quotas apply. Set `spec.security.accessControl` to `Log`, and then to `Enforced`.',
+    'Access control of the WalrusCluster is off, so anybody may do anything, and new ACLs are not stored. The credentials and quotas apply. To close the client port, see docs/kubernetes-security.md.',
   SecretUnusable:
-    'A Secret is missing, lacks the key, or has another owner. Changes that take rights away still apply. The operator retries within a minute.',
+    'A Secret is missing, lacks the key, or has another owner, or a restored user needs the annotation `walrus.io/password`. Changes that take rights away still apply. The operator retries within a minute.',
   Refused:
     'The cluster or the API server rejected a change. Removed ACLs are revoked nevertheless. The operator retries within a minute.',
 } as const satisfies Readonly<Record<string, string>>;

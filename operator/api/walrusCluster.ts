@@ -2,6 +2,7 @@
  * A WalrusCluster as it is read from the API server: the types follow from the schema (schema.ts).
  */
 import type { Static } from '@sinclair/typebox';
+import type { Running } from './clientPort.ts';
 import type { spec } from './schemas/schema.ts';
 import type { status } from './schemas/statusSchema.ts';
 
@@ -63,6 +64,11 @@ export interface WalrusCluster {
   };
   readonly spec: WalrusClusterSpec;
   readonly status?: WalrusClusterStatus;
+  /**
+   * Not stored, and absent for a new cluster: what `withSecurityDefaults` has started from.
+   * `unstated` lists the fields that keep their running values instead of the defaults.
+   */
+  readonly running?: Running & { readonly unstated: readonly string[] };
 }
 
 /** null: no operator manages it yet. */

@@ -58,6 +58,8 @@ export interface ApplierOptions {
 
 export class Applier {
   readonly #options: ApplierOptions;
+  /** Makes requests only while this operator leads. */
+  readonly api: Pick<KubeApi, 'request'> = { request: (request) => this.#request(request) };
 
   constructor(options: ApplierOptions) {
     this.#options = options;
@@ -308,7 +310,7 @@ export class Applier {
     if (action.mates !== undefined) await this.#stopPods(observed, action.mates, record);
     if (volume === undefined) return;
     const claim = { name: volume.claim, uid: volume.uid };
-    await deleteClaim(this.#replacementTools(observed, record), namespace, claim);
+    await deleteClaim(this.#replacementTools(observed, record), observed, claim);
   }
 
   async #stopPods(observed: Observed, pods: HostPods, record: RecordStep): Promise<void> {
@@ -357,7 +359,7 @@ export class Applier {
   #replacementTools(observed: Observed, record: RecordStep): ReplacementTools {
     return {
       admin: this.#options.admin,
-      api: { request: (request) => this.#request(request) },
+      api: this.api,
       leader: leaderOf(observed),
       remove: (path, seen) => this.#delete(path, seen),
       record,
@@ -412,7 +414,7 @@ export class Applier {
     const { namespace } = cluster.metadata;
     if (left !== null) {
       await this.#askWhetherItHasLeft(observed, from);
-      await deleteClaim(this.#replacementTools(observed, record), namespace, left);
+      await deleteClaim(this.#replacementTools(observed, record), observed, left);
     }
     const name = namesOf(cluster).statefulSet;
     if (to < from) await checkUnused(this.#options.api, cluster, from);

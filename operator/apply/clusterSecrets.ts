@@ -1,5 +1,5 @@
 /** Reads the Secrets of a cluster and its users, and writes those that the operator makes. */
-import { retainsAuthority } from '../api/security.ts';
+import { retainsVolumes } from '../api/security.ts';
 import type { WalrusCluster } from '../api/walrusCluster.ts';
 import { child, retained } from '../desired/object.ts';
 import type { KubernetesObject } from '../desired/types.ts';
@@ -43,7 +43,7 @@ export class ClusterSecrets {
     texts: Texts,
   ): Promise<void> {
     const owned = child(cluster, ['v1', 'Secret'], { name }, { type });
-    await this.write(cluster, retainsAuthority(cluster) ? retained(cluster, owned) : owned, texts);
+    await this.write(cluster, retainsVolumes(cluster) ? retained(cluster, owned) : owned, texts);
   }
 
   /** @throws {KubeError}, {Deposed} */

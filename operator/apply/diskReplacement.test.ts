@@ -54,6 +54,7 @@ const admin = {
 
 async function replace(action: Partial<typeof ACTION> = {}): Promise<readonly string[]> {
   const observed = {
+    claims: [],
     cluster: {
       metadata: { namespace: 'ocean', name: 'sea' },
       spec: { placement: {}, storage: {} },

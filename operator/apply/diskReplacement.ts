@@ -22,6 +22,7 @@ import { isCoveredByOthers, ofReplicatedTopics, whyNeeded } from '../plan/replic
 import type { RiskyAction } from '../plan/types.ts';
 import { claimDeleted, diskGivenUp } from './irreversible.ts';
 import type { RecordStep } from './irreversible.ts';
+import { freeVolume } from './keptVolumes.ts';
 import { retainVolume } from './retainedVolumes.ts';
 import type { Retention } from './retainedVolumes.ts';
 
@@ -61,22 +62,29 @@ export async function checkBudgetClosed(
 /** @throws {AdminRefusal}, {KubeError} */
 export async function replaceDisk(
   tools: ReplacementTools,
-  { cluster }: Observed,
+  observed: Observed,
   action: Replacement,
 ): Promise<void> {
+  const { cluster } = observed;
   const { name, uid, resourceVersion, diskId, claim } = action;
   const { namespace } = cluster.metadata;
   if (diskId !== null) await giveUp(tools, cluster, { ...action, diskId });
-  if (claim !== null) await deleteClaim(tools, namespace, claim);
+  if (claim !== null) await deleteClaim(tools, observed, claim);
   await tools.remove(objectPath(kindOf('Pod'), namespace, name), { uid, resourceVersion });
 }
 
-/** @throws {KubeError}, {Deposed} */
+/**
+ * The volume follows its own reclaim policy, unless `retainVolume` has set it aside.
+ * @throws {KubeError}, {Deposed}
+ */
 export async function deleteClaim(
-  { remove, record }: Pick<ReplacementTools, 'remove' | 'record'>,
-  namespace: string,
+  { api, remove, record }: Pick<ReplacementTools, 'api' | 'remove' | 'record'>,
+  { cluster, claims }: Observed,
   { name, uid }: { readonly name: string; readonly uid: string },
 ): Promise<void> {
+  const { namespace } = cluster.metadata;
+  const { volumeName = null } = claims.find((claim) => claim.uid === uid) ?? {};
+  if (volumeName !== null) await freeVolume(api, volumeName);
   await remove(objectPath(kindOf('PersistentVolumeClaim'), namespace, name), { uid });
   await record(claimDeleted({ name, uid }));
 }
@@ -87,15 +95,16 @@ export async function deleteClaim(
  */
 export async function abandonVolume(
   { api, admin, leader, remove, record }: ReplacementTools,
-  { cluster }: Observed,
+  observed: Observed,
   { name, uid, diskId, claim }: RiskyAction & { readonly type: 'AbandonVolume' },
 ): Promise<void> {
+  const { cluster } = observed;
   const { namespace } = cluster.metadata;
   const need = whyNeeded(await admin.cluster(leader), diskId);
   if (need !== null) throw new AdminRefusal('CopiesMissing', `the volume is kept while ${need}`);
   const volume = assertDefined(claim.volumeName ?? undefined, 'a running node has a volume');
   await retainVolume(api, cluster, { volume, diskId, isRedundant: true });
-  await deleteClaim({ remove, record }, namespace, claim);
+  await deleteClaim({ api, remove, record }, observed, claim);
   await remove(objectPath(kindOf('Pod'), namespace, name), { uid });
 }
 

@@ -1,4 +1,5 @@
 /** Keeps a PersistentVolume whose claim is about to be deleted, and hands it back (ADR 0391). */
+import { FORMER_POLICY_ANNOTATION } from '../api/keptVolume.ts';
 import {
   RETAINED_DISK_ANNOTATION,
   RETAINED_LABEL,
@@ -11,6 +12,7 @@ import { MERGE } from '../kube/api.ts';
 import type { KubeApi } from '../kube/api.ts';
 import { volumePath } from '../observe/volumes.ts';
 import type { RiskyAction } from '../plan/types.ts';
+import { WITHOUT_NOTES } from './keptVolumes.ts';
 
 type Requests = Pick<KubeApi, 'request'>;
 
@@ -21,7 +23,11 @@ export interface Retention {
   readonly isRedundant: boolean | null;
 }
 
-/** Whoever finds the disk again can still read it. Can be repeated. @throws {KubeError} */
+/**
+ * Sets a volume aside: whoever finds the disk again can still read it, but no cluster resumes from
+ * it. Can be repeated.
+ * @throws {KubeError}
+ */
 export async function retainVolume(
   api: Requests,
   cluster: WalrusCluster,
@@ -32,16 +38,22 @@ export async function retainVolume(
     metadata?: { annotations?: Readonly<Record<string, string>> };
     spec: { persistentVolumeReclaimPolicy?: string };
   };
-  const before = metadata?.annotations?.[REUSE_ANNOTATION];
-  const wasErasable = spec.persistentVolumeReclaimPolicy === 'Delete' || before === 'Erase';
+  const noted = metadata?.annotations ?? {};
+  const before = noted[REUSE_ANNOTATION];
+  const policy = noted[FORMER_POLICY_ANNOTATION] ?? spec.persistentVolumeReclaimPolicy;
+  const wasErasable = policy === 'Delete' || before === 'Erase';
   const reuse: Reuse = wasErasable && isRedundant === true ? 'Erase' : 'Rebind';
-  const isSameDisk = metadata?.annotations?.[RETAINED_DISK_ANNOTATION] === diskId;
+  const isSameDisk = noted[RETAINED_DISK_ANNOTATION] === diskId;
   const isDecided = isRedundant === null && (isSameDisk || before === 'Never');
   const annotations = isDecided
     ? {}
     : { [RETAINED_DISK_ANNOTATION]: diskId, [REUSE_ANNOTATION]: reuse };
   const body = {
-    metadata: { name: volume, labels: labelsOf(cluster), annotations },
+    metadata: {
+      name: volume,
+      labels: { ...WITHOUT_NOTES.labels, ...labelsOf(cluster) },
+      annotations: { ...WITHOUT_NOTES.annotations, ...annotations },
+    },
     spec: { persistentVolumeReclaimPolicy: 'Retain' },
   };
   await api.request({ method: 'PATCH', path, contentType: MERGE, body });

@@ -26,12 +26,14 @@ export class SecretMaker {
     switch (order.type) {
       case 'Access': {
         const texts = { [TOKEN_KEY]: secret(), [PASSWORD_KEY]: secret() };
-        await this.#secrets.writeOwn(cluster, { name: access }, texts);
+        await this.#secrets.writeLasting(cluster, { name: access }, texts);
         break;
       }
       case 'Retention': {
-        const present = await this.#secrets.read(cluster, authority);
-        if (present !== null) await this.#writeAuthority(cluster, present.texts);
+        const { name } = order;
+        const present = await this.#secrets.read(cluster, name);
+        const secret = name === authority ? { name, type: TLS_TYPE } : { name };
+        if (present !== null) await this.#secrets.writeLasting(cluster, secret, present.texts);
         break;
       }
       case 'Bundle': {
@@ -54,11 +56,6 @@ export class SecretMaker {
 
   async #read(cluster: WalrusCluster, name: string): Promise<Texts> {
     return (await this.#secrets.read(cluster, name))?.texts ?? {};
-  }
-
-  async #writeAuthority(cluster: WalrusCluster, texts: Texts): Promise<void> {
-    const name = namesOf(cluster).authority;
-    await this.#secrets.writeLasting(cluster, { name, type: TLS_TYPE }, texts);
   }
 }
 

@@ -1,5 +1,6 @@
 /** The Secrets of users: those that the operator makes, and those that people give. */
 import { createHash, randomBytes } from 'node:crypto';
+import { isOfTeam } from '../api/declared.ts';
 import { API_VERSION, CLUSTER_ID_ANNOTATION, GROUP } from '../api/walrusCluster.ts';
 import type { WalrusCluster } from '../api/walrusCluster.ts';
 import {
@@ -21,6 +22,11 @@ import type { ClusterSecretsOptions, Texts } from './clusterSecrets.ts';
 const PASSWORD_BYTES = 24;
 /** A digest of `secretTemplate`, by which a removed key is noticed. */
 const TEMPLATE_ANNOTATION = `${GROUP}/secret-template`;
+/** Says whether an existing user without a Secret gets a new password. */
+const PASSWORD_ANNOTATION = `${GROUP}/password`;
+const ORIGIN_UNKNOWN =
+  'The user came with the backup, which does not say whether its password was generated, and it has no Secret. ' +
+  `Annotate the WalrusUser with ${PASSWORD_ANNOTATION}=Generate for a new password and a Secret, or with ${PASSWORD_ANNOTATION}=Keep`;
 
 export interface UserPassword {
   readonly password: string;
@@ -50,6 +56,8 @@ interface SecretContext {
   readonly isThere: boolean;
   /** Returns the password that the operator once generated, if it still works. */
   readonly recall: () => Promise<string | null>;
+  /** Asks whether an operator has generated the user's password; null if the cluster cannot say. */
+  readonly isGenerated: () => Promise<boolean | null>;
 }
 
 export class UserSecrets {
@@ -67,8 +75,9 @@ export class UserSecrets {
   async passwordOf(
     cluster: WalrusCluster,
     user: WalrusUser,
-    { ca, isThere, recall }: SecretContext,
+    context: SecretContext,
   ): Promise<UserPassword | NoPassword | null> {
+    const { ca, isThere } = context;
     const { password: given } = user.spec;
     const secretName = given?.secretName ?? ownSecretOf(user);
     const secret = await this.#secrets.read(cluster, beside(user, secretName));
@@ -77,10 +86,12 @@ export class UserSecrets {
       return { problem: `The Secret ${secretName} belongs to something else. Delete it` };
     }
     const isAdopted = passwordIn(secret) === '' && isThere && !needsSecret(user);
-    const password = isAdopted ? await recall() : passwordIn(secret) || newPassword();
-    return password === null
-      ? null
-      : await this.#keepGenerated(cluster, user, { ca, password, secret });
+    const password = isAdopted
+      ? await passwordOfExisting(cluster, user, context)
+      : passwordIn(secret) || newPassword();
+    return typeof password === 'string'
+      ? await this.#keepGenerated(cluster, user, { ca, password, secret })
+      : password;
   }
 
   async #keepGenerated(
@@ -142,6 +153,29 @@ export class UserSecrets {
 /** A WalrusUser only ever names Secrets of its own namespace. */
 export function beside({ metadata: { namespace } }: WalrusUser, name: string): SecretPlace {
   return { namespace, name };
+}
+
+/**
+ * Decides about a user that the cluster has, and that has no Secret. A generated password is
+ * replaced, because it went with its Secret. Any other is in use somewhere, and stays.
+ */
+async function passwordOfExisting(
+  cluster: WalrusCluster,
+  user: WalrusUser,
+  { recall, isGenerated }: SecretContext,
+): Promise<string | NoPassword | null> {
+  const recalled = await recall();
+  if (recalled !== null) return recalled;
+  const choice = user.metadata.annotations?.[PASSWORD_ANNOTATION];
+  if (choice === 'Generate') return newPassword();
+  if (choice === 'Keep') return null;
+  if (choice !== undefined)
+    return { problem: `The annotation ${PASSWORD_ANNOTATION} must be Generate or Keep` };
+  // No ledger has a team's password, which its running applications may still use.
+  if (isOfTeam(user) && !isRestored(cluster)) return null;
+  const wasGenerated = await isGenerated();
+  if (wasGenerated === true) return newPassword();
+  return wasGenerated === null && isRestored(cluster) ? { problem: ORIGIN_UNKNOWN } : null;
 }
 
 function newPassword(): string {

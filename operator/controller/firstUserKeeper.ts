@@ -1,7 +1,12 @@
 /** Creates the first user of a cluster, once. */
 import type { WalrusCluster } from '../api/walrusCluster.ts';
 import type { Applier } from '../apply/applier.ts';
-import { FIRST_USER_ANNOTATION, firstUser, isFirstUserDue } from '../desired/firstUser.ts';
+import {
+  FIRST_USER_ANNOTATION,
+  FIRST_USER_OWED,
+  firstUser,
+  isFirstUserDue,
+} from '../desired/firstUser.ts';
 import type { KubernetesObject } from '../desired/types.ts';
 import { isKubeError, isRefusal } from '../kube/api.ts';
 import type { KubeApi } from '../kube/api.ts';
@@ -26,17 +31,21 @@ export async function keepFirstUser(
   if (!isFirstUserDue(cluster)) return [];
   const object = firstUser(cluster);
   const { name } = object.metadata;
+  const { resourceVersion, annotations: noted = {} } = cluster.metadata;
+  const note = async (value: string): Promise<null> => {
+    const annotations = { [FIRST_USER_ANNOTATION]: value };
+    await applier.write(cluster, { type: 'Annotate', annotations, resourceVersion });
+    return null;
+  };
   try {
     if (!(await exists(api, object))) await applier.write(cluster, { type: 'Apply', object });
   } catch (error) {
     // 404: the definition of WalrusUser is missing.
     if (!isRefusal(error) && !isKubeError(error, 404)) throw error;
+    if (noted[FIRST_USER_ANNOTATION] !== FIRST_USER_OWED) return await note(FIRST_USER_OWED);
     return [refusal({ kind: object.kind, name }, (error as Error).message)];
   }
-  const { resourceVersion } = cluster.metadata;
-  const annotations = { [FIRST_USER_ANNOTATION]: name };
-  await applier.write(cluster, { type: 'Annotate', annotations, resourceVersion });
-  return null;
+  return await note(name);
 }
 
 async function exists(

@@ -34,6 +34,7 @@ import type { AdminClient } from '../observe/adminClient.ts';
 import type { ClusterAccess } from '../observe/clusterAccess.ts';
 import { Observer } from '../observe/observer.ts';
 import type { Stores } from '../observe/observer.ts';
+import { runningOf } from '../observe/running.ts';
 import type { ConnectTopics } from '../observe/topicClient.ts';
 import type { DeclaredNames } from '../observe/types.ts';
 import type { ConnectUsers } from '../observe/userClient.ts';
@@ -114,6 +115,7 @@ export class Operator {
   readonly #identity: string;
   readonly #definition: DefinitionCheck;
   readonly #clusters: ListWatch;
+  readonly #stores: Stores;
   readonly #watches: readonly ListWatch[];
   readonly #election: LeaderElection;
   readonly #observer: Observer;
@@ -147,6 +149,7 @@ export class Operator {
       isInstalled: () => this.#clusters.isSynced,
     });
     const stores = this.#childWatches();
+    this.#stores = stores;
     this.#observer = new Observer({
       api,
       clock,
@@ -174,7 +177,7 @@ export class Operator {
 
   /** The clusters that are known. */
   get clusters(): readonly WalrusCluster[] {
-    return [...this.#clusters.objects.values()].map(asCluster);
+    return [...this.#clusters.objects.values()].map((object) => this.#asCluster(object));
   }
 
   get declared(): readonly (WalrusTopic | WalrusUser)[] {
@@ -279,6 +282,11 @@ export class Operator {
     });
   }
 
+  #asCluster(object: Stored): WalrusCluster {
+    const cluster = object as unknown as WalrusCluster;
+    return withSecurityDefaults(cluster, runningOf(cluster, this.#stores));
+  }
+
   #namesIn({ metadata: { namespace, name } }: WalrusCluster): DeclaredNames {
     const key = `${namespace}/${name}`;
     return {
@@ -299,7 +307,7 @@ export class Operator {
       isSynced: () => this.isSynced,
       clusterOf: (key) => {
         const found = this.#clusters.objects.get(key);
-        return found === undefined ? null : asCluster(found);
+        return found === undefined ? null : this.#asCluster(found);
       },
       addressesOf: (cluster) => clientAddresses(pods.objects.values(), cluster),
       accessOf: (cluster) => this.#options.access.clients(cluster),
@@ -330,7 +338,7 @@ export class Operator {
     const topicTerm = { ...own, connect: connectTopics, mirrors: this.#mirrors };
     this.#topics.lead(topicTerm, this.#clusters.objects.keys());
     this.#mirrors.lead({ ...own, connect: connectTopics, defaults: this.#options.defaults });
-    this.#users.lead({ ...own, connect: connectUsers }, this.#clusters.objects.keys());
+    this.#users.lead({ ...own, admin, connect: connectUsers }, this.#clusters.objects.keys());
   }
 
   #addAll(): void {
@@ -384,7 +392,7 @@ export class Operator {
       this.#options.access.forget(key);
       return null;
     }
-    const cluster = asCluster(found);
+    const cluster = this.#asCluster(found);
     const onEnd = this.#options.onPass(cluster);
     let isDone = false;
     try {
@@ -414,10 +422,6 @@ function isOwnStatus(object: Stored, before: Stored | undefined): boolean {
     return { uid, generation, annotations, deletionTimestamp };
   };
   return isDeepStrictEqual(wanted(object), wanted(before));
-}
-
-function asCluster(object: Stored): WalrusCluster {
-  return withSecurityDefaults(object as unknown as WalrusCluster);
 }
 
 function keyOf({ metadata: { namespace, name } }: Stored): string {

@@ -1,10 +1,9 @@
 /** Where declared objects are handled: their cluster, and how to reach it. */
 import { type Declared, clusterKeyOf, isOfTeam } from '../api/declared.ts';
-import { clientDefaultOf } from '../api/securityDefaults.ts';
 import { operatorOf } from '../api/walrusCluster.ts';
 import type { WalrusCluster } from '../api/walrusCluster.ts';
 import type { ClientAccess } from '../observe/clusterAccess.ts';
-import { findUntouchedMessage } from '../plan/versions/untouched.ts';
+import { findUntouchedMessage, isOfEarlierOperator } from '../plan/versions/untouched.ts';
 
 /** How soon to try again while the cluster does not answer. */
 export const RETRY_MS = 5000;
@@ -61,7 +60,7 @@ export function reach(
     return { why: ['Unknown', 'ClusterUnreachable', untouched], retryMs: RETRY_MS };
   // The cluster is changed when its operator has written that down.
   if (operatorOf(cluster) !== lease) return { why: null, retryMs: null };
-  if (clientDefaultOf(cluster) === null) return { why: null, retryMs: RETRY_MS };
+  if (isOfEarlierOperator(cluster)) return { why: null, retryMs: RETRY_MS };
   if (addresses.length === 0) {
     return { why: ['Unknown', 'ClusterUnreachable', NOBODY_READY], retryMs: RETRY_MS };
   }

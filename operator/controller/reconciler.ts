@@ -8,7 +8,6 @@ import type { Logger } from '../../base/system/log.ts';
 import { between, randomHex } from '../../base/system/random.ts';
 import type { Random } from '../../base/system/random.ts';
 import { withoutInitialStatus } from '../api/initialStatus.ts';
-import { CLIENT_DEFAULT_ANNOTATION, clientDefaultOf } from '../api/securityDefaults.ts';
 import { MESSAGE_BYTES_MAX, cutText } from '../api/text.ts';
 import { OPERATOR_ANNOTATION, operatorOf } from '../api/walrusCluster.ts';
 import type { WalrusCluster, WalrusClusterStatus } from '../api/walrusCluster.ts';
@@ -25,7 +24,6 @@ import type { Observed } from '../observe/types.ts';
 import { answerOf } from '../plan/answers.ts';
 import { followsStatefulSet, refusal } from '../plan/children.ts';
 import { isUsable } from '../plan/security/certificates.ts';
-import { chooseClientDefault } from '../plan/security/clientDefault.ts';
 import { difference } from '../plan/containment.ts';
 import { advertisedHosts } from '../plan/listeners.ts';
 import { plan } from '../plan/plan.ts';
@@ -39,6 +37,7 @@ import { allowsWeakerAccess } from '../plan/security/weakerAccess.ts';
 import { transitions } from '../plan/transitions.ts';
 import { toUntouchedStatus, whyUntouched } from '../plan/versions/untouched.ts';
 import { findUnusableVersion } from '../plan/versions/wantedVersion.ts';
+import { deletesClaim } from '../plan/volumes/keptVolumes.ts';
 import { isOfVolumes, refusedVolumes } from '../plan/volumes/volumes.ts';
 import type { Event, Plan, RiskyAction, Write } from '../plan/types.ts';
 import { Departures } from './departures.ts';
@@ -46,8 +45,10 @@ import { keepEvacuation } from './evacuationKeeper.ts';
 import { keepListeners } from './listenerKeeper.ts';
 import { OptionalWrites } from './optionalWrites.ts';
 import type { RetiringHosts } from './retiringHosts.ts';
-import type { SecurityKeeper } from './securityKeeper.ts';
+import { resumeVolumes } from './resumption.ts';
+import type { Kept, SecurityKeeper } from './securityKeeper.ts';
 import { keepTeams } from './teamKeeper.ts';
+import { VolumeKeeper } from './volumeKeeper.ts';
 import type { ZoneKeeper } from './zoneKeeper.ts';
 import { findInvalidSettings } from './invalidSettings.ts';
 
@@ -119,10 +120,12 @@ export class Reconciler {
   readonly #optional = new OptionalWrites();
   readonly #answers = new Set<string>();
   readonly #departures: Departures;
+  readonly #volumes: VolumeKeeper;
 
   constructor(options: ReconcilerOptions) {
     this.#options = options;
     this.#departures = new Departures(options);
+    this.#volumes = new VolumeKeeper(options);
   }
 
   /**
@@ -144,22 +147,12 @@ export class Reconciler {
       await this.#report(cluster, toUntouchedStatus(observed, untouched), []);
       return resyncMs;
     }
-    if (operator !== null && clientDefaultOf(cluster) !== null)
-      return this.#reconcileCluster(observed, unstaged);
-    await this.#claim(observed);
+    if (operator !== null) return this.#prepare(observed, unstaged);
+    // The claim is based on the version that was read. If several operators try, one wins, and it
+    // begins once it has read that it did.
+    if (cluster.status === undefined) await this.#claimNew(observed);
+    else await this.#annotate(cluster, {});
     return null;
-  }
-
-  /**
-   * Claims the cluster, based on the version that was read. If several operators try, one wins. It
-   * begins once it has read that it did. The claim also records the default of the client port.
-   */
-  async #claim(observed: Observed): Promise<void> {
-    const { cluster } = observed;
-    const clientDefault = clientDefaultOf(cluster) ?? chooseClientDefault(observed);
-    const recorded = { [CLIENT_DEFAULT_ANNOTATION]: clientDefault };
-    if (cluster.status === undefined) await this.#claimNew(observed, recorded);
-    else await this.#annotate(cluster, recorded);
   }
 
   /**
@@ -167,14 +160,14 @@ export class Reconciler {
    * shows people that somebody manages the cluster. The cluster's id is written with the claim,
    * because the status changes the version that the next pass would need for it.
    */
-  async #claimNew(observed: Observed, recorded: Readonly<Record<string, string>>): Promise<void> {
+  async #claimNew(observed: Observed): Promise<void> {
     const { cluster } = observed;
     const { defaults, random } = this.#options;
     const wanted = desired(cluster, { defaults });
     const newClusterId = randomHex(random, CLUSTER_ID_BYTES);
     const first = plan({ desired: wanted, observed, newClusterId });
     const identity = first.writes.find((write) => write.type === 'Annotate');
-    await this.#annotate(cluster, { ...identity?.annotations, ...recorded });
+    await this.#annotate(cluster, identity?.annotations ?? {});
     await this.#report(cluster, statusOf(wanted, observed, first), first.events);
   }
 
@@ -191,11 +184,20 @@ export class Reconciler {
     await events.record(cluster, { type: 'Warning', reason: 'OtherOperator', message });
   }
 
-  async #reconcileCluster(observed: Observed, unstaged: Desired): Promise<number | null> {
-    const { defaults, random, resyncMs, security } = this.#options;
-    const { cluster } = observed;
-    const kept = await security.keep(observed);
+  /** Makes what pods depend on, before the plan may create any. */
+  async #prepare(seen: Observed, unstaged: Desired): Promise<number | null> {
+    const ofVolumes = await resumeVolumes(this.#options, seen);
+    if (ofVolumes === null) return POLL_MS;
+    const observed = { ...seen, volumeRetention: await this.#volumes.keep(seen) };
+    const kept = await this.#options.security.keep(observed);
     if (kept === null) return null;
+    const refusals = [...ofVolumes, ...kept.refusals];
+    return await this.#reconcileCluster(observed, unstaged, { ...kept, refusals });
+  }
+
+  async #reconcileCluster(observed: Observed, unstaged: Desired, kept: Kept): Promise<number> {
+    const { defaults, random, resyncMs } = this.#options;
+    const { cluster } = observed;
     const wanted = desired(cluster, {
       defaults,
       tls: tlsStage(observed, isUsable(observed)),
@@ -373,6 +375,7 @@ export class Reconciler {
     const before = this.#refused.get(cluster.metadata.uid);
     this.#refused.delete(cluster.metadata.uid);
     if (risky === null) return false;
+    if (deletesClaim(risky)) this.#volumes.forget(cluster);
     // The plan's events say why, so they precede those of the action's steps.
     const record = async (...steps: readonly Event[]): Promise<void> => {
       for (const event of [...eventsOfRisky, ...steps]) await events.record(cluster, event);

@@ -13,6 +13,7 @@ import { isKubeError, isRefusal } from '../kube/api.ts';
 import type { KubeApi } from '../kube/api.ts';
 import { assertHeld } from '../kube/lease.ts';
 import type { Term } from '../kube/lease.ts';
+import type { PasswordOrigins } from '../observe/passwordOrigins.ts';
 import { isSilence } from '../observe/topicClient.ts';
 import type { UserClient } from '../observe/userClient.ts';
 import { withinGrant } from '../plan/grants/teamUsers.ts';
@@ -54,6 +55,7 @@ export interface Visit {
   readonly unreported: Map<string, WalrusUser>;
   /** The passwords that the operator has generated for users beside the cluster, by name. */
   readonly generated: Map<string, string>;
+  readonly origins: PasswordOrigins;
   canAuthenticate(user: string, password: string): Promise<boolean>;
 }
 
@@ -80,6 +82,8 @@ export class UserKeeper {
    * has it, because that write can conflict, and the watch lags.
    */
   readonly #appliedPasswords = new Map<string, AppliedPassword>();
+  /** The UIDs of users with a generated password that the cluster has not recorded as such yet. */
+  readonly #justSet = new Set<string>();
 
   constructor(options: UserKeeperOptions) {
     this.#options = options;
@@ -169,7 +173,7 @@ export class UserKeeper {
 
   /** @returns the password, why there is none, or null if only the user knows it. */
   async #keepPassword(visit: Visit, user: WalrusUser): Promise<UserPassword | string | null> {
-    const { cluster, ca, known, generated } = visit;
+    const { cluster, ca, known, generated, origins } = visit;
     const name = userNameOf(user);
     const recall = async (): Promise<string | null> => {
       const former = generated.get(name);
@@ -178,13 +182,35 @@ export class UserKeeper {
       return null;
     };
     const isThere = known.names.has(name);
-    const password = await this.#secrets.passwordOf(cluster, user, { ca, isThere, recall });
+    const password = await this.#secrets.passwordOf(cluster, user, {
+      ca,
+      isThere,
+      recall,
+      isGenerated: () => origins.isGenerated(name),
+    });
+    if (password !== null && 'problem' in password) return password.problem;
+    if (password !== null) await this.#setPassword(visit, user, password);
+    if (user.spec.password === undefined) await this.#recordOrigin(visit, user, password);
     if (password === null) return null;
-    if ('problem' in password) return password.problem;
-    await this.#setPassword(visit, user, password);
     if (user.spec.password === undefined && !isOfTeam(user)) generated.set(name, password.password);
     else generated.delete(name);
     return password;
+  }
+
+  /** Setting a password clears its origin, so one that a person has set never counts as generated. */
+  async #recordOrigin(
+    visit: Visit,
+    user: WalrusUser,
+    password: UserPassword | null,
+  ): Promise<void> {
+    const { uid } = user.metadata;
+    const name = userNameOf(user);
+    const isJustSet = this.#justSet.has(uid);
+    if (!isJustSet && !(await visit.origins.isUnrecorded(name))) return;
+    const isGenerated =
+      password !== null && (isJustSet || (await visit.canAuthenticate(name, password.password)));
+    assertHeld(this.#options.term);
+    if (await visit.origins.record(name, isGenerated)) this.#justSet.delete(uid);
   }
 
   /** ACLs come first: removing one must take effect whatever else is wrong. */
@@ -247,6 +273,7 @@ export class UserKeeper {
         await this.#writeAhead(visit, user, { ...status, passwordVersion: '' });
       assertHeld(this.#options.term);
       await admin.upsertUser({ name, password: password.password });
+      if (user.spec.password === undefined) this.#justSet.add(metadata.uid);
     }
     const isReported = isSet && version === status?.passwordVersion && key === status.passwordKey;
     if (isReported) this.#appliedPasswords.delete(metadata.uid);
@@ -307,7 +334,7 @@ function isOwnProblem(user: WalrusUser, error: unknown): error is Error {
 const NOT_ENFORCED: UserJudgement = [
   'False',
   'NotEnforced',
-  'Its ACLs have no effect, because access control is off and anybody may do anything. Set spec.security.accessControl of the WalrusCluster to Log, and then to Enforced',
+  'Its ACLs have no effect, because access control is off and anybody may do anything. See "Close the client port" in docs/kubernetes-security.md',
 ];
 
 const USER_PAUSED: UserJudgement = [

@@ -14,6 +14,7 @@ import { ClusterSecrets } from '../apply/clusterSecrets.ts';
 import { Ledger } from '../apply/ledger.ts';
 import { namesOf } from '../desired/names.ts';
 import { type KubeError, isKubeError, isRefusal } from '../kube/api.ts';
+import { type OriginsClient, PasswordOrigins } from '../observe/passwordOrigins.ts';
 import { isSilence } from '../observe/topicClient.ts';
 import { type ConnectUsers, type UserClient, canAuthenticate } from '../observe/userClient.ts';
 import { type UserOwner, admitUsers, withRetained } from '../plan/grants/teamUsers.ts';
@@ -32,6 +33,7 @@ import { UserSchedule } from './userSchedule.ts';
 export interface UserReconcilerOptions extends UserKeeperOptions, FinalizersOptions {
   readonly logger: Logger;
   readonly connect: ConnectUsers;
+  readonly admin: OriginsClient;
   /** How soon to look for changes that no watch reports: of Secrets, and by `walrus acl`. */
   readonly resyncMs: number;
 }
@@ -143,6 +145,7 @@ export class UserReconciler {
         unreported,
         known,
         generated: new Map([...passwords.entries].filter(([name]) => known.names.has(name))),
+        origins: new PasswordOrigins(this.#options.admin, cluster, addresses),
         canAuthenticate: (user, password) =>
           canAuthenticate(connect, addresses, { ...access, credentials: { user, password } }),
       };

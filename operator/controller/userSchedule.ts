@@ -52,6 +52,7 @@ function takeFingerprint({ cluster, ca, known }: Visit, user: WalrusUser): strin
   const exists = known.names.has(userNameOf(user));
   return JSON.stringify([
     cluster.metadata.generation,
+    cluster.status?.featureLevel,
     ca,
     generation,
     annotations,

@@ -1,6 +1,5 @@
 /** The user that a new cluster comes with, so that an application can connect (ADR 0550). */
-import { hasAccessControl, retainsAuthority } from '../api/security.ts';
-import { clientDefaultOf } from '../api/securityDefaults.ts';
+import { hasAccessControl, retainsVolumes } from '../api/security.ts';
 import { API_VERSION, GROUP } from '../api/walrusCluster.ts';
 import type { WalrusCluster } from '../api/walrusCluster.ts';
 import { FIRST_USER_LABEL, USER_KIND, firstUserNameOf } from '../api/walrusUser.ts';
@@ -21,16 +20,22 @@ const ACLS = [
   { resource: 'Cluster', operations: ['Describe'], effect: 'Allow' },
 ];
 
+/** The value of the annotation while the API server rejects the user. */
+export const FIRST_USER_OWED = '';
+
 /** Returns its name if it was ever created. `kubectl replace` drops annotations, but no status. */
 export function createdFirstUserOf({ metadata, status }: WalrusCluster): string | undefined {
-  return metadata.annotations?.[FIRST_USER_ANNOTATION] ?? status?.firstUser;
+  const noted = metadata.annotations?.[FIRST_USER_ANNOTATION];
+  return noted === undefined || noted === FIRST_USER_OWED ? status?.firstUser : noted;
 }
 
+/** It comes with access control. A cluster that already runs with that has its own users. */
 export function isFirstUserDue(cluster: WalrusCluster): boolean {
-  const { metadata, spec } = cluster;
+  const { metadata, spec, running } = cluster;
   if (spec.paused || metadata.deletionTimestamp !== undefined) return false;
-  const isCreated = createdFirstUserOf(cluster) !== undefined;
-  return !isCreated && clientDefaultOf(cluster) === 'Closed' && hasAccessControl(cluster);
+  if (!hasAccessControl(cluster) || createdFirstUserOf(cluster) !== undefined) return false;
+  const isOwed = metadata.annotations?.[FIRST_USER_ANNOTATION] === FIRST_USER_OWED;
+  return isOwed || (running?.port.accessControl ?? 'Disabled') === 'Disabled';
 }
 
 /** Like the CA, it lasts as long as the volumes, so that an application's Secret stays valid. */
@@ -38,7 +43,7 @@ export function firstUser(cluster: WalrusCluster): KubernetesObject {
   const name = firstUserNameOf(cluster.metadata.name);
   const spec = { cluster: cluster.metadata.name, rules: ACLS, deletionPolicy: 'Delete' };
   const owned = child(cluster, [API_VERSION, USER_KIND], { name }, { spec });
-  const user = retainsAuthority(cluster) ? retained(cluster, owned) : owned;
+  const user = retainsVolumes(cluster) ? retained(cluster, owned) : owned;
   const labels = { ...user.metadata.labels, [FIRST_USER_LABEL]: 'true' };
   return { ...user, metadata: { ...user.metadata, labels } };
 }

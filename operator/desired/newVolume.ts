@@ -3,7 +3,6 @@
  * StatefulSet, so the plan leaves it as it is until the StatefulSet is replaced.
  */
 import { MOVE_ANNOTATION, requestedMove } from '../api/move.ts';
-import { CLIENT_DEFAULT_ANNOTATION, clientDefaultOf } from '../api/securityDefaults.ts';
 import { GROUP, type WalrusCluster } from '../api/walrusCluster.ts';
 import { compareAmounts } from './quantity.ts';
 import type { KubernetesObject } from './types.ts';
@@ -21,8 +20,8 @@ export interface NewVolume {
   readonly move?: string | undefined;
   /** As in TEMPLATE_ANNOTATION. */
   readonly template?: string | undefined;
-  /** Tells a cluster that is created again on these volumes to keep its client port closed. */
-  readonly isClosedByDefault?: boolean;
+  /** All annotations of an existing StatefulSet's volume, whichever operator has written them. */
+  readonly annotations?: Metadata['annotations'];
 }
 
 interface ClaimTemplate {
@@ -45,8 +44,7 @@ function templatesOf(set: Readonly<Record<string, unknown>>): readonly ClaimTemp
 export function wantedVolume(cluster: WalrusCluster): NewVolume {
   const { size, storageClassName, claimTemplate } = cluster.spec.storage;
   const template = claimTemplate && JSON.stringify(claimTemplate);
-  const isClosedByDefault = clientDefaultOf(cluster) === 'Closed';
-  return { size, storageClassName, move: requestedMove(cluster), template, isClosedByDefault };
+  return { size, storageClassName, move: requestedMove(cluster), template };
 }
 
 /** @returns null for a StatefulSet without volumes, which the operator has not made. */
@@ -60,28 +58,28 @@ export function newVolumeOf(set: Readonly<Record<string, unknown>>): NewVolume |
     storageClassName,
     move: annotations[MOVE_ANNOTATION],
     template: annotations[TEMPLATE_ANNOTATION],
-    isClosedByDefault: CLIENT_DEFAULT_ANNOTATION in annotations,
+    annotations,
   };
 }
 
 export function withNewVolume(
   set: KubernetesObject,
-  { size, storageClassName, move, template: json, isClosedByDefault = false }: NewVolume,
+  { size, storageClassName, move, template: json, annotations: present }: NewVolume,
 ): KubernetesObject {
   const volumeClaimTemplates = templatesOf(set).map((template) => {
     const resources = { requests: { storage: size } };
     const { accessModes } = template.spec;
     const ofClass = storageClassName === undefined ? {} : { storageClassName };
     const ofMove = move === undefined ? {} : { [MOVE_ANNOTATION]: move };
-    const ofClients = isClosedByDefault ? { [CLIENT_DEFAULT_ANNOTATION]: 'Closed' } : {};
-    const annotations = { ...template.metadata.annotations, ...ofMove, ...ofClients };
+    const annotations = { ...present, ...template.metadata.annotations, ...ofMove };
     const metadata = withTemplate({ ...template.metadata, annotations }, json);
     return { ...template, metadata, spec: { accessModes, ...ofClass, resources } };
   });
   return { ...set, spec: { ...(set['spec'] as object), volumeClaimTemplates } };
 }
 
-function withTemplate(own: Metadata, json: string | undefined): Metadata {
+/** Adds `spec.storage.claimTemplate`, as in TEMPLATE_ANNOTATION, to the metadata of a claim. */
+export function withTemplate(own: Metadata, json: string | undefined): Metadata {
   if (json === undefined) return own;
   const { labels, annotations = {} } = JSON.parse(json) as Metadata;
   // The operator would take these for its own records.

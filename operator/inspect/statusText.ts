@@ -82,7 +82,9 @@ function facts(findings: Findings, status: WalrusClusterStatus): readonly (reado
   return [
     [isOfReads ? 'serves all records' : 'accepts writes', verdict(cluster, 'Available')],
     ['fully replicated', verdict(cluster, 'FullyReplicated')],
-    ['survives zone loss', verdict(cluster, 'SurvivesZoneLoss')],
+    ...(conditionOf(cluster, 'SurvivesZoneLoss') === null
+      ? []
+      : [['survives zone loss', verdict(cluster, 'SurvivesZoneLoss')]]),
     ['survives host loss', verdict(cluster, 'SurvivesHostLoss')],
     ['nodes', `${ready}, metadata leader: ${leader ?? 'none'}`],
     ['version', `${version ?? 'several, or unknown'}${target}`],
@@ -107,8 +109,8 @@ function store(
 ): readonly (readonly string[])[] {
   const rows = Object.entries({ 'object store': 'ObjectStoreReady', restored: 'Restored' }).flatMap(
     ([label, type]) => {
-      const { reason = 'NotRequested', message = '' } = conditionOf(cluster, type) ?? {};
-      return reason === 'NotRequested'
+      const { reason, message = '' } = conditionOf(cluster, type) ?? {};
+      return reason === undefined
         ? []
         : [[label, message === '' ? reason : `${reason}: ${message}`]];
     },

@@ -14,6 +14,7 @@ import type {
   ClusterStatus,
   LeadershipRequest,
   NodeStatus,
+  PasswordOrigin,
   RecoveryRequest,
   Verdict,
   VotersRequest,
@@ -76,6 +77,10 @@ export interface AdminClient {
     nodeId: number,
     addresses: Readonly<Record<string, string>>,
   ): Promise<void>;
+  /** @returns null if the node does not respond. */
+  passwordOrigin(host: string, name: string): Promise<PasswordOrigin | null>;
+  /** @throws {AdminRefusal} */
+  setPasswordOrigin(host: string, name: string, isGenerated: boolean): Promise<void>;
   /** Replaces the teams. @throws {AdminRefusal} */
   setTeams(host: string, teams: readonly Team[]): Promise<void>;
   /** Tells one node which nodes are to hold no sole replica. @throws {AdminRefusal} */
@@ -171,6 +176,15 @@ export class HttpAdminClient implements AdminClient {
   ): Promise<void> {
     const path = `nodes/${nodeId}/listeners`;
     await this.#send(host, { method: 'PUT', path, body: { addresses } });
+  }
+
+  async passwordOrigin(host: string, name: string): Promise<PasswordOrigin | null> {
+    return await this.#ask<PasswordOrigin>(host, `users/${encodeURIComponent(name)}/origin`);
+  }
+
+  async setPasswordOrigin(host: string, name: string, isGenerated: boolean): Promise<void> {
+    const path = `users/${encodeURIComponent(name)}/origin`;
+    await this.#send(host, { method: 'PUT', path, body: { isGenerated } });
   }
 
   async setTeams(host: string, teams: readonly Team[]): Promise<void> {

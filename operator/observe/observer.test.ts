@@ -111,6 +111,14 @@ class Nodes implements AdminClient {
     return Promise.reject(new Error('an observer does nothing'));
   }
 
+  passwordOrigin(): Promise<null> {
+    return Promise.resolve(null);
+  }
+
+  setPasswordOrigin(): Promise<void> {
+    return this.evacuate();
+  }
+
   setTeams(): Promise<void> {
     return this.evacuate();
   }

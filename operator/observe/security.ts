@@ -3,7 +3,13 @@
  * plan gets only facts about them.
  */
 import { parseAdminTokens } from '../../client/io/adminToken.ts';
-import { certificateSource, hasAccessControl, issuedSecretOf, wantedTls } from '../api/security.ts';
+import {
+  certificateSource,
+  hasAccessControl,
+  issuedSecretOf,
+  retainsVolumes,
+  wantedTls,
+} from '../api/security.ts';
 import type { PodTls } from '../api/security.ts';
 import type { WalrusCluster } from '../api/walrusCluster.ts';
 import { namesOf } from '../desired/names.ts';
@@ -122,7 +128,10 @@ export async function readSecrets(
     authority: authorityView(signer),
     issued,
     mounted: firstToExpire(present, found),
-    isAuthorityRetained: found.get(authority)?.ownerUid === '',
+    wronglyRetained: [authority, access].filter((name) => {
+      const secret = found.get(name);
+      return secret?.isOwn === true && (secret.ownerUid === '') !== retainsVolumes(cluster);
+    }),
     isBundleDue: own.includes(bundle) && textOf(bundle, 'ca.crt') !== keys.ca,
     hasAccess: keys.token !== '' && textOf(access, PASSWORD_KEY) !== '',
     foreign: own.filter((name) => found.get(name)?.isOwn === false),

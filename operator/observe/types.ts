@@ -3,6 +3,7 @@
  * decisions need. The plan is a pure function of it.
  */
 import type { ClusterStatus, NodeStatus, Verdict } from '../../protocol/admin/types.ts';
+import type { Judgement } from '../api/conditions.ts';
 import type { Reuse } from '../api/retainedVolume.ts';
 import type { PodAccess, PodTls } from '../api/security.ts';
 import type { WalrusCluster } from '../api/walrusCluster.ts';
@@ -128,8 +129,8 @@ export interface ClaimView {
    * not started, or started with an earlier version.
    */
   readonly bootstrapDisk: string | null;
-  /** Whether it was created for a cluster whose client port is closed by default. */
-  readonly isClosedByDefault?: boolean;
+  /** The annotation `walrus.io/client-port`. */
+  readonly portNote?: string | undefined;
   /**
    * Deleted, or about to be together with its former StatefulSet. It exists until no pod uses it
    * any more.
@@ -253,8 +254,8 @@ export interface SecurityView {
   readonly issued: IssuedView | null;
   /** Of the certificates that pods have, the one that expires first. */
   readonly mounted: (Validity & { readonly secretName: string }) | null;
-  /** Whether the Secret of that CA has no owner, so that it outlives the WalrusCluster. */
-  readonly isAuthorityRetained: boolean;
+  /** The Secrets of the CA and the token that would not last exactly as long as the volumes. */
+  readonly wronglyRetained: readonly string[];
   /** Whether pods have another certificate than the spec's, and the bundle lacks a CA of either. */
   readonly isBundleDue: boolean;
   /** Whether the operator has a token and a password for the cluster. */
@@ -280,6 +281,27 @@ export interface RetainedVolume {
   readonly host: string;
   readonly diskId: string;
   readonly reuse: Reuse;
+}
+
+/** A volume that holds a node's disk, and that the operator keeps beyond its claim. */
+export interface KeptVolume {
+  readonly name: string;
+  readonly resourceVersion: string;
+  readonly clusterId: string;
+  readonly ordinal: number;
+  /** null: no node is known to have joined the cluster with it. */
+  readonly diskId: string | null;
+  readonly claimAnnotations: Readonly<Record<string, string>>;
+  /** Of the claim that it is, or was last, bound to. */
+  readonly claimUid: string | null;
+  /** Whether its reclaim policy is `Retain`. */
+  readonly isRetained: boolean;
+  /** Whether that policy was `Delete` before. */
+  readonly isErasable: boolean;
+  /** Whether it is also a RetainedVolume. */
+  readonly isOfferedForReuse: boolean;
+  readonly storageClassName: string;
+  readonly capacity: string;
 }
 
 /** The topics and users that objects declare in a cluster; undefined while unknown. */
@@ -312,6 +334,8 @@ export interface Observed {
   readonly cordons?: CordonView | undefined;
   /** Only looked up while a pod waits for a new volume. */
   readonly retainedVolumes?: readonly RetainedVolume[];
+  /** Whether the volumes would outlive their claims; null if the spec does not want that. */
+  readonly volumeRetention?: Judgement<'VolumesRetained'> | null;
   /** What Kubernetes has warned about objects that the cluster waits for, by `Kind/name`. */
   readonly warnings: ReadonlyMap<string, string>;
   readonly admin: AdminView;
@@ -331,6 +355,6 @@ export const NO_SECURITY: SecurityView = {
   hasAccess: false,
   foreign: [],
   problem: null,
-  isAuthorityRetained: false,
+  wronglyRetained: [],
   isBundleDue: false,
 };

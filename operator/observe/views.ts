@@ -1,7 +1,7 @@
 /** Turns objects of the API server into what a plan uses. */
 import type { DescribeNodesResponse } from '../../protocol/client/describeNodes.ts';
+import { CLIENT_PORT_ANNOTATION } from '../api/clientPort.ts';
 import { MOVE_ANNOTATION, SPARE_LABEL } from '../api/move.ts';
-import { CLIENT_DEFAULT_ANNOTATION } from '../api/securityDefaults.ts';
 import {
   BOOTSTRAP_DISK_ANNOTATION,
   CLUSTER_ID_ANNOTATION,
@@ -224,7 +224,7 @@ export function claimView(
     move: annotations[MOVE_ANNOTATION],
     clusterId: annotations[CLUSTER_ID_ANNOTATION] ?? null,
     bootstrapDisk: annotations[BOOTSTRAP_DISK_ANNOTATION] ?? null,
-    ...(CLIENT_DEFAULT_ANNOTATION in annotations && { isClosedByDefault: true }),
+    ...(CLIENT_PORT_ANNOTATION in annotations && { portNote: annotations[CLIENT_PORT_ANNOTATION] }),
     isDeleting: deletionTimestamp !== undefined || isOrphan(object, cluster, set),
   };
 }

@@ -223,7 +223,7 @@ function lost(noted: string, found: string): Step {
       : `The cluster started on disk ${noted}, but`;
   const message =
     `${past} node ${FIRST_ORDINAL} now has the new disk ${found}, and no reachable node ` +
-    'knows the cluster. Bring the old volumes back. Or delete the WalrusCluster and its ' +
+    'knows the cluster. Bring the old volumes back: see "Resume from the volumes" in docs/kubernetes-runbook.md. Or delete the WalrusCluster and its ' +
     `volume claims, and create it again without the annotations ${CLUSTER_ID_ANNOTATION} and ${BOOTSTRAP_DISK_ANNOTATION}: ` +
     'with spec.restore if there is a backup, or else without the data';
   return {

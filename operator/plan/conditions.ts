@@ -26,7 +26,7 @@ import { awaited, hasLeft, isRevisionKnown } from './situation.ts';
 import type { Situation } from './situation.ts';
 import { staysReady } from './steadiness.ts';
 import type { Finding } from './step.ts';
-import { isCyclingNodes, survival } from './survival.ts';
+import { hasZones, isCyclingNodes, survival } from './survival.ts';
 import type { Operation } from './types.ts';
 import { replicatedAndSpread } from './hosts/hostVerdict.ts';
 
@@ -53,7 +53,8 @@ export function conditionsOf(
   findings: readonly Finding[],
 ): readonly PlannedCondition[] {
   const isCycling = isCyclingNodes(operation, findings);
-  const judgements: { readonly [T in ConditionType]: Judgement<T> } = {
+  // null: the cluster does not use the feature.
+  const judgements: { readonly [T in ConditionType]: Judgement<T> | null } = {
     Ready: ready(situation, operation, findings),
     Available: available(situation),
     Progressing: progressing(operation),
@@ -62,6 +63,7 @@ export function conditionsOf(
     DrainBlocked: drainBlocked(situation),
     UpgradeBlocked: found(findings, 'UpgradeBlocked', 'True') ?? ['False', 'NotBlocked', ''],
     ConfigurationValid: found(findings, 'ConfigurationValid', 'False') ?? ['True', 'Valid', ''],
+    VolumesRetained: situation.observed.volumeRetention ?? null,
     PortsClosed: portsClosed(situation.observed),
     CertificatesValid: certificatesValid(situation.observed),
     GrantsEnforced: grantsEnforced(situation.observed),
@@ -69,13 +71,15 @@ export function conditionsOf(
     ListenersReady: toldOutside(situation),
     ObjectStoreReady: objectStoreReady(situation),
     Restored: restored(situation),
-    SurvivesZoneLoss: survival(situation, 'zone', isCycling),
+    SurvivesZoneLoss: hasZones(situation) ? survival(situation, 'zone', isCycling) : null,
     SurvivesHostLoss: survival(situation, 'host', isCycling),
     Paused: paused(situation.observed),
   };
   const { generation: observedGeneration } = situation.observed.cluster.metadata;
-  return CONDITION_TYPES.map((type) => {
-    const [status, reason, message] = judgements[type];
+  return CONDITION_TYPES.flatMap((type) => {
+    const judgement = judgements[type];
+    if (judgement === null) return [];
+    const [status, reason, message] = judgement;
     const cut = cutText(message, MESSAGE_BYTES_MAX);
     return { type, status, reason, message: cut, observedGeneration };
   });

@@ -147,9 +147,9 @@ export function advertisedHosts(observed: Observed): readonly string[] {
   return [...new Set(hosts)].sort();
 }
 
-export function toldOutside({ observed, places }: Situation): Judgement<'ListenersReady'> {
+export function toldOutside({ observed, places }: Situation): Judgement<'ListenersReady'> | null {
   const listeners = externalListeners(observed.cluster);
-  if (listeners.length === 0) return ['False', 'NotRequested', ''];
+  if (listeners.length === 0) return null;
   for (const place of places) {
     for (const listener of listeners) {
       const why = waitsFor(observed, listener, place);

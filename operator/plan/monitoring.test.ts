@@ -16,7 +16,7 @@ function running(): ModelCluster {
 
 function conditionOf({ conditions }: Plan, type: string): string {
   const found = conditions.find((condition) => condition.type === type);
-  return `${found?.status} ${found?.reason}`;
+  return found === undefined ? 'absent' : `${found.status} ${found.reason}`;
 }
 
 function kindsOf({ writes }: Plan): readonly string[] {
@@ -31,7 +31,7 @@ const BOTH = { podMonitor: true, prometheusRule: true };
 describe('monitoring', () => {
   test('is created when enabled, and deleted when disabled', () => {
     const cluster = running();
-    expect(conditionOf(cluster.pass(), 'Monitored')).toBe('False NotRequested');
+    expect(conditionOf(cluster.pass(), 'Monitored')).toBe('absent');
     cluster.change({ monitoring: BOTH });
     const made = cluster.pass();
     expect(kindsOf(made)).toEqual(['Apply PodMonitor', 'Apply PrometheusRule']);

@@ -14,10 +14,10 @@ function nameOf(cluster: WalrusCluster, kind: 'PodMonitor' | 'PrometheusRule'): 
   return kind === 'PodMonitor' ? podMonitor : prometheusRule;
 }
 
-export function monitored({ observed }: Situation): Judgement<'Monitored'> {
+export function monitored({ observed }: Situation): Judgement<'Monitored'> | null {
   const { cluster, unserved, children } = observed;
   const kinds = requestedKinds(cluster);
-  if (kinds.length === 0) return ['False', 'NotRequested', ''];
+  if (kinds.length === 0) return null;
   const absences = kinds.flatMap((kind) => unserved.get(kind) ?? []);
   if (absences.length > 0) {
     const message = `${absences.join('; ')}. Install the Prometheus Operator CRDs, or fix access to them`;
@@ -36,7 +36,7 @@ export function monitored({ observed }: Situation): Judgement<'Monitored'> {
 
 /** Recorded once, when it is found. The condition keeps saying it. */
 export function monitoringEvents(situation: Situation): readonly Event[] {
-  const [, reason, message] = monitored(situation);
+  const [, reason, message = ''] = monitored(situation) ?? [];
   const { conditions = [] } = situation.observed.cluster.status ?? {};
   const isKnown = conditions.some((last) => last.type === 'Monitored' && last.reason === reason);
   if (reason !== 'ApiMissing' || isKnown) return [];

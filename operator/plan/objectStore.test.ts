@@ -102,7 +102,7 @@ test('nobody is told to delete records from full disks that wait for uploads', (
 const DAMAGE = { topic: 't', partition: 0, from: 5, to: 10, key: 'k' };
 
 test.each([
-  [/^False NotRequested/, seen(null, {})],
+  [/^absent$/, seen(null, {})],
   [/^Unknown Pending/, seen(null)],
   [/^Unknown Pending/, seen({ isEnabled: false })],
   [/^True Uploading/, seen(failing('Throttled', 100))],
@@ -117,7 +117,7 @@ test.each([
   ],
   [/^False ObjectsDamaged .*t\/0, offsets 5-9/, seen({ damagedCount: 1, damaged: [DAMAGE] })],
 ])('objectStoreReady() says %s', (words, observed) => {
-  expect(objectStoreReady(situationOf(observed)).join(' ')).toMatch(words);
+  expect(objectStoreReady(situationOf(observed))?.join(' ') ?? 'absent').toMatch(words);
 });
 
 const CRASHED = [
@@ -125,7 +125,7 @@ const CRASHED = [
 ] as unknown as Observed['pods'];
 
 test.each([
-  [/^False NotRequested/, seen({})],
+  [/^absent$/, seen({})],
   [/^Unknown Pending/, seen(null, restoring())],
   [/^False RestoreFailed .*no backup/, { ...seen(null, restoring()), pods: CRASHED }],
   [
@@ -140,7 +140,7 @@ test.each([
     seen({ restoredFrom: ORIGIN }, restoring({ time: '1970-01-01T00:00:04Z' })),
   ],
 ])('restored() says %s', (words, observed) => {
-  expect(restored(situationOf(observed)).join(' ')).toMatch(words);
+  expect(restored(situationOf(observed))?.join(' ') ?? 'absent').toMatch(words);
 });
 
 test.each([
@@ -150,7 +150,7 @@ test.each([
 ])('restored() calls the setting %s %s', (setting, field) => {
   const lastEnd = { words: `Cannot restore from s3://b: set ${setting} to x` };
   const pods = [{ ordinal: 1, lastEnd }] as unknown as Observed['pods'];
-  const [, , message] = restored(situationOf({ ...seen(null, restoring()), pods }));
+  const [, , message] = restored(situationOf({ ...seen(null, restoring()), pods })) ?? [];
   expect(message).toBe(`Cannot restore from s3://b: set ${field} to x`);
 });
 
@@ -165,7 +165,7 @@ test.each([
   const backup = { ...WELL.backup, ...changes };
   expect(
     objectStoreReady(situationOf(seen({ backup })))
-      .slice(0, 2)
+      ?.slice(0, 2)
       .join(' '),
   ).toBe(expected);
 });

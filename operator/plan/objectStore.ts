@@ -60,14 +60,14 @@ function originOf({ cluster, admin }: Observed): StoreStatus['restoredFrom'] {
 }
 
 /** Problems also count without `spec.objectStore`: it may have been removed too early. */
-export function objectStoreReady({ observed }: Situation): Judgement<'ObjectStoreReady'> {
+export function objectStoreReady({ observed }: Situation): Judgement<'ObjectStoreReady'> | null {
   const { cluster, admin, storeSecretProblem } = observed;
   const { objectStore } = cluster.spec;
   const tiering = admin.cluster?.tiering;
   if (storeSecretProblem !== undefined) return ['False', 'SecretUnusable', storeSecretProblem];
   const problem = tiering && problemOf(tiering);
   if (problem !== undefined) return problem;
-  if (objectStore === undefined) return ['False', 'NotRequested', ''];
+  if (objectStore === undefined) return null;
   if (tiering === undefined) return ['Unknown', 'Pending', whyUnreported(observed)];
   if (objectStore.location === undefined)
     return ['True', 'ReadOnly', 'Nothing is uploaded or backed up'];
@@ -132,12 +132,11 @@ function problemOf({
 }
 
 /** Says whether the cluster has begun with the backup that the spec asks for. */
-export function restored(situation: Situation): Judgement<'Restored'> {
+export function restored(situation: Situation): Judgement<'Restored'> | null {
   const { observed } = situation;
   const { restore } = observed.cluster.spec;
   const origin = originOf(observed);
-  if (origin === undefined)
-    return restore === undefined ? ['False', 'NotRequested', ''] : unrestored(situation);
+  if (origin === undefined) return restore === undefined ? null : unrestored(situation);
   const { clusterId, backupTime, missingRecords } = origin;
   const { clusterId: wanted = clusterId, time = backupTime } = restore ?? {};
   if (wanted !== clusterId || Date.parse(time) < Date.parse(backupTime)) return IGNORED;

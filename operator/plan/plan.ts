@@ -37,6 +37,7 @@ import { STEP_BYTES_MAX, withoutAction } from './step.ts';
 import type { Finding, Step } from './step.ts';
 import type { Departure, Operation, Plan, Write } from './types.ts';
 import { followTls } from './security/tls.ts';
+import { findUnstatedMode } from './security/unstatedMode.ts';
 import {
   changeVolumes,
   keepNewVolume,
@@ -241,6 +242,7 @@ function planOf(situation: Situation, steps: readonly Step[]): Plan {
     conditions: conditionsOf(situation, operation, [
       ...findings,
       ...carriedOverFindings(situation, findings),
+      ...findUnstatedMode(situation.observed.cluster),
     ]),
     operation,
     events: [

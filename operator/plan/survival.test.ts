@@ -24,7 +24,10 @@ function stop(cluster: ModelCluster, ordinal: number): void {
 }
 
 test('a single zone is reported without affecting Ready or Degraded', () => {
-  const plan = settled().pass();
+  const cluster = settled();
+  expect(cluster.pass().conditions.map(({ type }) => type)).not.toContain('SurvivesZoneLoss');
+  for (const nodeId of [1, 2, 3]) cluster.nodes.zones.set(nodeId, 'east');
+  const plan = cluster.pass();
   expect(conditionOf(plan, 'SurvivesZoneLoss')).toBe('False SingleDomain');
   expect(conditionOf(plan, 'SurvivesHostLoss')).toBe('True Redundant');
   expect(conditionOf(plan, 'Ready')).toBe('True AllNodesServe');

@@ -27,6 +27,12 @@ export function isCyclingNodes(operation: Operation | null, findings: readonly F
   return !isStopped && (operation?.kind === 'Roll' || operation?.kind === 'ReplaceVolumes');
 }
 
+/** Whether any node is in a zone. While no node responds, the last status says so. */
+export function hasZones({ observed: { admin, cluster } }: Situation): boolean {
+  if (admin.cluster !== null) return admin.cluster.nodes.some(({ zone }) => zone !== '');
+  return cluster.status?.conditions.some(({ type }) => type === TYPES.zone) === true;
+}
+
 /**
  * Judges one kind of failure domain.
  *

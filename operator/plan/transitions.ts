@@ -139,7 +139,7 @@ function refusals(last: Status | undefined, next: Status): readonly Event[] {
     ),
   ];
   return bad.flatMap((condition) => {
-    if (condition === undefined || condition.reason === 'NotRequested') return [];
+    if (condition === undefined) return [];
     const { type, reason, message } = condition;
     const isKnown = last !== undefined && find(last, type)?.reason === reason;
     return isKnown ? [] : [{ type: 'Warning' as const, reason, message }];

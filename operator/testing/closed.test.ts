@@ -2,12 +2,17 @@
 import { describe, expect, test } from '@jest/globals';
 import { deriveMetricsToken } from '../../client/io/metricsToken.ts';
 import { OPEN_ACCESS, whyTooWeak } from '../../node/config/accessMode.ts';
-import { CLIENT_DEFAULT_ANNOTATION, withSecurityDefaults } from '../api/securityDefaults.ts';
-import type { ClientDefault } from '../api/securityDefaults.ts';
+import { withSecurityDefaults } from '../api/securityDefaults.ts';
 import { KIND } from '../api/walrusCluster.ts';
 import { USER_KIND } from '../api/walrusUser.ts';
 import { monitoringObjects } from '../desired/monitoring.ts';
-import { WEAKER_ACCESS_VARIABLE, accessOfPod, tlsOfPod, variableOf } from '../desired/security.ts';
+import {
+  WEAKER_ACCESS_VARIABLE,
+  accessOfPod,
+  imageOfPod,
+  tlsOfPod,
+  variableOf,
+} from '../desired/security.ts';
 import { TeamWorld, allow } from './teamWorld.ts';
 import { NAMESPACE } from './world.ts';
 
@@ -18,7 +23,7 @@ const MINUTE_MS = 60_000;
 /** The TLS of the client, peer and http ports, access control, and the admin token. */
 const CLOSED = 'Required Required Optional Enforced token';
 const CLIENTS_OPEN = 'Disabled Required Optional Disabled token';
-const NO_TLS = { clients: 'Disabled', nodes: 'Disabled', http: 'Disabled' } as const;
+const OPENED = { security: { accessControl: 'Disabled' } } as const;
 
 type Spec = Parameters<TeamWorld['apply']>[1];
 
@@ -30,18 +35,16 @@ class PortsWorld extends TeamWorld {
     return world;
   }
 
-  /** A cluster as an operator of 0.9.0 has left it: without TLS, and without a record. */
-  static async inherit(): Promise<PortsWorld> {
-    const world = new PortsWorld();
-    world.apply(NAME, { security: { tls: { ...NO_TLS, certificateLifetime: '90d' } } });
-    world.record('Open');
-    const former = world.startOperator('former');
-    await world.settle(NAME, SETTLE_MS);
-    world.kill(former);
-    await world.run(1000);
-    world.apply(NAME, { security: {} });
-    world.record(null);
+  /** A running cluster whose manifest has lost its fields, as an earlier operator allowed. */
+  static async inherit(security: object, left: object = {}): Promise<PortsWorld> {
+    const world = await PortsWorld.create({ security });
+    world.apply(NAME, { security: left, image: 'better' });
+    await world.run(10 * MINUTE_MS);
     return world;
+  }
+
+  get images(): readonly (string | undefined)[] {
+    return [...new Set(this.server.all('Pod').map((pod) => imageOfPod(pod['spec'] as object)))];
   }
 
   /** One entry for each kind of pod. */
@@ -57,16 +60,6 @@ class PortsWorld extends TeamWorld {
   condition(wanted = 'PortsClosed'): string {
     const found = this.clusterOf(NAME).status?.conditions.find(({ type }) => type === wanted);
     return `${found?.status} ${found?.reason}`;
-  }
-
-  record(value: string | null): void {
-    const others = Object.entries(this.clusterOf(NAME).metadata.annotations ?? {}).filter(
-      ([key]) => key !== CLIENT_DEFAULT_ANNOTATION,
-    );
-    const own = value === null ? {} : { [CLIENT_DEFAULT_ANNOTATION]: value };
-    const annotations = { ...Object.fromEntries(others), ...own };
-    const metadata = { namespace: NAMESPACE, name: NAME, annotations };
-    this.server.put({ kind: KIND, metadata });
   }
 
   async change(spec: Spec): Promise<void> {
@@ -128,19 +121,44 @@ describe('a new cluster', () => {
     expect(world.access.passwords.get('sea-app')).toBe(world.passwordIn(NAMESPACE, 'sea-app'));
   });
 
-  test('opens only its client port with one field, and closes it without', async () => {
+  test('opens only its client port with one field, and closes it with the same', async () => {
     const world = await PortsWorld.create({ security: { accessControl: 'Disabled' } });
     expect([world.ports, world.condition()]).toEqual([[CLIENTS_OPEN], 'False ClientPortOpen']);
     expect(world.server.all(USER_KIND)).toEqual([]);
-    await world.change({ security: {} });
+    await world.change({ security: { accessControl: 'Enforced' } });
     expect([world.ports, world.says(USER_KIND, FIRST_USER)]).toEqual([[CLOSED], 'AsDeclared']);
   });
 
-  test('stays closed if the record is lost', async () => {
+  test('closes again if the field that is opening it is removed halfway', async () => {
     const world = await PortsWorld.create();
-    world.record(null);
+    world.apply(NAME, OPENED);
+    while (world.ports.length === 1) await world.run(1000);
+    await world.change({ security: {} });
+    expect(world.ports).toEqual([CLOSED]);
+  });
+
+  test('gets its first user although the API server rejects that at first', async () => {
+    const world = new PortsWorld();
+    world.refuse(({ verb, resource }) => verb === 'create' && resource === 'walrususers');
+    world.startOperator('a');
+    world.apply(NAME, {});
+    await world.run(5 * MINUTE_MS);
+    expect([world.ports, world.server.all(USER_KIND)]).toEqual([[CLOSED], []]);
+    world.refuse(() => false);
     await world.change({});
-    expect([world.ports, world.actions.includes('RestartPod')]).toEqual([[CLOSED], false]);
+    expect(world.says(USER_KIND, FIRST_USER)).toBe('AsDeclared');
+  });
+
+  test('reports nothing about the features that it does not use', async () => {
+    const world = await PortsWorld.create();
+    const { conditions = [] } = world.clusterOf(NAME).status ?? {};
+    expect(conditions.flatMap(({ type, status }) => (status === 'False' ? type : []))).toEqual([
+      'Progressing',
+      'Degraded',
+      'DrainBlocked',
+      'UpgradeBlocked',
+      'Paused',
+    ]);
   });
 
   test('stays closed over its volumes, with the same password for the application', async () => {
@@ -160,29 +178,57 @@ describe('a new cluster', () => {
   });
 });
 
-describe('a cluster of an earlier operator', () => {
-  test('gets mTLS between nodes, keeps its client port, and says that this is open', async () => {
-    const world = await PortsWorld.inherit();
-    expect(world.condition()).toBe('False PeerPortOpen');
-    const seen = new Set<string>();
-    world.onWritten = () => world.ports.forEach((each) => seen.add(each));
-    world.startOperator('a');
-    await world.change({});
-    expect([...seen]).toEqual([
-      'Disabled Disabled Disabled Disabled token',
-      'Disabled Optional Optional Disabled token',
-      CLIENTS_OPEN,
+describe('an open cluster whose spec is silent', () => {
+  const ASKS = 'False AccessModeMissing';
+
+  test('is neither closed nor upgraded until the spec has what its condition names', async () => {
+    const world = await PortsWorld.inherit(OPENED.security);
+    expect([world.ports, world.images]).toEqual([[CLIENTS_OPEN], ['good']]);
+    expect([world.condition('ConfigurationValid'), world.server.all(USER_KIND)]).toEqual([
+      ASKS,
+      [],
     ]);
-    expect([world.ports, world.condition()]).toEqual([[CLIENTS_OPEN], 'False ClientPortOpen']);
-    expect(world.server.all(USER_KIND)).toEqual([]);
+    expect(JSON.stringify(world.clusterOf(NAME).status)).toContain('accessControl: Disabled.');
+    await world.change(OPENED);
+    expect([world.ports, world.images]).toEqual([[CLIENTS_OPEN], ['better']]);
   });
 
-  test('keeps its client port over its volumes', async () => {
-    const world = await PortsWorld.inherit();
-    world.startOperator('a');
-    await world.change({});
-    await world.recreate();
-    expect(world.ports).toEqual([CLIENTS_OPEN]);
+  test('keeps plaintext for the clients of enforced ACLs', async () => {
+    const enforced = { accessControl: 'Enforced' };
+    const plain = {
+      ...enforced,
+      tls: { clients: 'Disabled' },
+      authentication: { required: false },
+    };
+    const world = await PortsWorld.inherit(plain, enforced);
+    expect(world.ports).toEqual(['Disabled Required Optional Enforced token']);
+    expect([world.images, world.condition('ConfigurationValid')]).toEqual([['good'], ASKS]);
+  });
+
+  test('still heals, scales, serves its topics and renews its certificates', async () => {
+    const tls = { certificateLifetime: '1h' };
+    const world = await PortsWorld.inherit({ ...OPENED.security, tls }, { tls });
+    const expiry = (): string => world.clusterOf(NAME).status?.certificates?.expiresAt ?? '';
+    const before = expiry();
+    world.kubernetes.loseHost(NAMESPACE, `${NAME}-2`);
+    world.apply(NAME, { replicas: 4 });
+    await world.run(30 * MINUTE_MS);
+    expect([world.breaches, world.steps.includes('DiskGivenUp')]).toEqual([[], true]);
+    expect([world.clusterOf(NAME).status?.readyReplicas, expiry() > before]).toEqual([4, true]);
+    expect(await world.declare('WalrusTopic', `${NAMESPACE}/orders`)).toMatch(/^AsDeclared/);
+    expect([world.ports, world.images]).toEqual([[CLIENTS_OPEN], ['good']]);
+  });
+
+  test('stays open if its StatefulSet is replaced, and over its volumes', async () => {
+    const world = await PortsWorld.inherit(OPENED.security);
+    world.orphanPods(NAME);
+    await world.run(10 * MINUTE_MS);
+    expect([world.ports, world.images]).toEqual([[CLIENTS_OPEN], ['good']]);
+    world.server.remove(KIND, NAMESPACE, NAME);
+    await world.run(2 * MINUTE_MS);
+    world.apply(NAME, {});
+    await world.run(10 * MINUTE_MS);
+    expect([world.ports, world.condition('ConfigurationValid')]).toEqual([[CLIENTS_OPEN], ASKS]);
   });
 });
 
@@ -195,7 +241,7 @@ test('a user with ACLs is not as declared while access control is off', async ()
   const before = world.writes.length;
   await world.run(MINUTE_MS);
   expect(world.writes.slice(before)).toEqual([]);
-  await world.change({ security: { accessControl: 'Log' } });
+  await world.change({ security: { accessControl: 'Log', tls: { clients: 'Optional' } } });
   expect(world.says(USER_KIND, `${NAMESPACE}/shop`)).toBe('AsDeclared');
   expect(world.rules).toContain('shop Read orders');
 });
@@ -230,26 +276,20 @@ test('without mTLS between nodes, teams keep what they have, and get no more', a
 });
 
 describe('nodes may lower the access control that their cluster remembers', () => {
-  const OPENED = { security: { accessControl: 'Disabled' } } as const;
-
   function isAllowed(world: PortsWorld): boolean {
     const set = world.server.find('StatefulSet', NAMESPACE, NAME);
     return JSON.stringify(set?.['spec']).includes(WEAKER_ACCESS_VARIABLE);
   }
 
-  test.each<[ClientDefault, Spec['security'], string, boolean]>([
-    ['Closed', { accessControl: 'Disabled' }, '0.10.0', true],
-    ['Closed', { accessControl: 'Log' }, '0.10.0-dev', true],
-    ['Closed', { authentication: { required: false } }, '1.0.0', true],
-    ['Closed', {}, '0.10.0', false],
-    ['Open', {}, '0.10.0', false],
-    ['Open', { accessControl: 'Enforced' }, '0.10.0', false],
-    ['Open', { authentication: { required: false } }, '0.10.0', false],
-    ['Open', { accessControl: 'Disabled' }, '0.10.0', true],
-  ])('by default %s, with %j and version %s: %s', async (recorded, security, version, wanted) => {
+  test.each<[Spec['security'], string, boolean]>([
+    [{ accessControl: 'Disabled' }, '0.10.0', true],
+    [{ accessControl: 'Log' }, '0.10.0-dev', true],
+    [{ authentication: { required: false } }, '1.0.0', true],
+    [{}, '0.10.0', false],
+    [{ accessControl: 'Enforced' }, '0.10.0', false],
+  ])('with %j and version %s: %s', async (security, version, wanted) => {
     const world = new PortsWorld();
     world.apply(NAME, { security, version, image: undefined } as unknown as Spec);
-    world.record(recorded);
     world.startOperator('a');
     await world.run(30_000);
     expect(isAllowed(world)).toBe(wanted);
@@ -258,7 +298,7 @@ describe('nodes may lower the access control that their cluster remembers', () =
   test('with an image of unknown version, only once a running node needs that', async () => {
     const world = await PortsWorld.create(OPENED);
     expect([isAllowed(world), world.actions.includes('RestartPod')]).toEqual([false, false]);
-    await world.change({ security: {} });
+    await world.change({ security: { accessControl: 'Enforced' } });
     expect(isAllowed(world)).toBe(false);
     await world.change(OPENED);
     expect(isAllowed(world)).toBe(true);
@@ -330,7 +370,7 @@ test('Prometheus gets a token that follows the admin token, and is not it', asyn
   expect(tokenIn('sea-metrics-token')).toBe(deriveMetricsToken(tokenIn('sea-access')));
   expect(tokenIn('sea-metrics-token')).not.toBe(first);
   const monitoring = { podMonitor: true, prometheusRule: false };
-  const cluster = withSecurityDefaults(world.clusterOf(NAME));
+  const cluster = withSecurityDefaults(world.clusterOf(NAME), null);
   const [monitor] = monitoringObjects({ ...cluster, spec: { ...cluster.spec, monitoring } }, {});
   expect(monitor).toHaveProperty('spec.podMetricsEndpoints.0.authorization.credentials', {
     name: 'sea-metrics-token',

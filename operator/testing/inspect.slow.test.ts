@@ -91,7 +91,7 @@ test(
     const cause = 'sea-3 has failed (exit code 1, restarts: 2): no disk (DISK_FAILED)';
     expect(text).toMatch(/^ocean\/sea {2}not ready: NodesNotReady\n/);
     expect(text.split('LAST EVENTS')[0]?.split(cause)).toHaveLength(2);
-    expect(text).toMatch(/^survives zone loss +no: SingleDomain/m);
+    expect(text).not.toMatch(/^survives zone loss/m);
     expect(text).toMatch(/^survives host loss +no: CriticalDomains/m);
     expect(text).toMatch(/^in progress +waiting for node 3 to serve again/m);
     expect(text).toMatch(/^sea-3 +unreachable +no +Voter +CrashLoopBackOff +2 /m);

@@ -11,7 +11,7 @@ import type { Host } from '../observe/hostFit.ts';
 import { imageAndIdOf } from '../plan/testing/model.ts';
 import { ModelNodes } from '../plan/testing/nodes.ts';
 import { ModelServices } from './modelServices.ts';
-import { ModelVolumes } from './modelVolumes.ts';
+import { DEFAULT_CLASS, ModelVolumes } from './modelVolumes.ts';
 
 const HOSTNAME = 'kubernetes.io/hostname';
 
@@ -27,6 +27,11 @@ interface SetSpec {
   readonly volumeClaimTemplates: readonly [
     { readonly metadata: { readonly name: string }; readonly spec: object },
   ];
+}
+
+interface ClaimSpec {
+  readonly storageClassName?: string;
+  readonly resources: { readonly requests: object };
 }
 
 interface Revision {
@@ -65,6 +70,8 @@ export class ModelKubernetes {
   readonly spareHosts = new Set<string>();
   /** Pods name their host also if they do not share it. */
   namesHosts = false;
+  /** Of new volumes. */
+  reclaimPolicy: 'Delete' | 'Retain' = 'Delete';
   /** No new host is available. */
   isPoolExhausted = false;
   /** Names of deleted pods that are slow to stop. */
@@ -267,9 +274,23 @@ export class ModelKubernetes {
     this.addHost(host);
     const matchExpressions = [{ key: HOSTNAME, operator: 'In', values: [host] }];
     const nodeAffinity = { required: { nodeSelectorTerms: [{ matchExpressions }] } };
-    const spec = { nodeAffinity, persistentVolumeReclaimPolicy: 'Delete' };
+    const claim = this.#server.find('PersistentVolumeClaim', namespace, claimName);
+    const { resources, storageClassName = DEFAULT_CLASS } = claim?.['spec'] as ClaimSpec;
+    const spec = {
+      nodeAffinity,
+      storageClassName,
+      capacity: resources.requests,
+      claimRef: { namespace, name: claimName, uid: claim?.metadata.uid },
+      persistentVolumeReclaimPolicy: this.reclaimPolicy,
+    };
     this.#server.put({ kind: 'PersistentVolume', metadata: { namespace: '', name }, spec });
     this.volumes.bind({ namespace, name: claimName }, name);
+  }
+
+  /** A claim that names a volume may still wait to be bound to it. */
+  #hasUsableClaim({ metadata: { namespace, name } }: Stored): boolean {
+    const claim = this.#server.find('PersistentVolumeClaim', namespace, `${DATA}-${name}`);
+    return claim?.['status'] !== undefined;
   }
 
   /** With a host it gets its volume, too. */
@@ -278,9 +299,7 @@ export class ModelKubernetes {
     const bound = this.#hostOf(namespace, name);
     const host = bound ?? this.#freeHost(pod);
     const isLost = bound !== null && !this.#isSchedulable(bound);
-    const isBare =
-      this.#server.find('PersistentVolumeClaim', namespace, `${DATA}-${name}`) === null;
-    if (host === null || this.hostless.has(name) || isLost || isBare) {
+    if (host === null || this.hostless.has(name) || isLost || !this.#hasUsableClaim(pod)) {
       const conditions = [{ type: 'PodScheduled', status: 'False', reason: 'Unschedulable' }];
       const status = { phase: 'Pending', conditions };
       this.#server.put({ kind: 'Pod', metadata: { namespace, name }, status });

@@ -39,7 +39,8 @@ class OpenWorld extends World {
   get ready(): string {
     const { conditions = [] } = this.clusterOf(NAME).status ?? {};
     const found = conditions.find(({ type }) => type === 'ListenersReady');
-    return `${found?.status} ${found?.reason} ${found?.message}`.trim();
+    if (found === undefined) return 'absent';
+    return `${found.status} ${found.reason} ${found.message}`.trim();
   }
 
   nodePortOf(service: string): number | undefined {
@@ -88,7 +89,7 @@ test(
 
     await world.expose([]);
     expect(world.told).toEqual([{}, {}, {}]);
-    expect(world.ready).toBe('False NotRequested');
+    expect(world.ready).toBe('absent');
     expect(world.server.all('Service').map(({ metadata }) => metadata.name)).toEqual(
       ['nodes', '', 'admin'].map((end) => (end === '' ? NAME : `${NAME}-${end}`)),
     );

@@ -5,6 +5,7 @@ import type {
   ClusterStatus,
   LeadershipRequest,
   NodeStatus,
+  PasswordOrigin,
   RefusalReason,
   Verdict,
   VotersRequest,
@@ -122,6 +123,19 @@ export class ModelAdmin implements AdminClient {
   ): Promise<void> {
     await this.#act('listeners', host, ({ nodes }) => {
       nodes.listeners.set(nodeId, addresses);
+      return null;
+    });
+  }
+
+  passwordOrigin(host: string, name: string): Promise<PasswordOrigin | null> {
+    return this.#ask(host, ({ nodes }) => ({ isGenerated: nodes.generated.get(name) ?? null }));
+  }
+
+  /** As on real nodes, the same origin again changes nothing. */
+  async setPasswordOrigin(host: string, name: string, isGenerated: boolean): Promise<void> {
+    if (this.#options.kubernetes.at(host)?.nodes.generated.get(name) === isGenerated) return;
+    await this.#act('origin', host, ({ nodes }) => {
+      nodes.generated.set(name, isGenerated);
       return null;
     });
   }

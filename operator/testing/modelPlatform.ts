@@ -48,9 +48,9 @@ export class ModelPlatform {
   readonly provisioner: ModelProvisioner;
   #addedCount = 0;
 
-  private constructor(trial: PoolTrial, policy: 'Delete' | 'Retain') {
+  private constructor(trial: PoolTrial) {
     this.trial = trial;
-    this.provisioner = new ModelProvisioner(trial.world, policy);
+    this.provisioner = new ModelProvisioner(trial.world);
     trial.world.kubernetes.isPoolExhausted = true;
     trial.pool.volumeFailure = (ordinal) => this.provisioner.failures.get(this.volumeOf(ordinal));
     this.#tick();
@@ -60,7 +60,7 @@ export class ModelPlatform {
     options: PoolOptions = {},
     policy: 'Delete' | 'Retain' = 'Delete',
   ): Promise<ModelPlatform> {
-    return new ModelPlatform(await PoolTrial.start(options), policy);
+    return new ModelPlatform(await PoolTrial.start({ ...options, reclaimPolicy: policy }));
   }
 
   volumeOf(ordinal: number): string {

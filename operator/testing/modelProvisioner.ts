@@ -9,16 +9,13 @@ interface VolumeSpec {
 }
 
 export class ModelProvisioner {
-  /** The reclaim policy of new volumes. */
-  readonly #policy: 'Delete' | 'Retain';
   /** What a node exits with on a volume, until that is erased. */
   readonly failures = new Map<string, string>();
   readonly erased = new Set<string>();
   readonly #world: World;
 
-  constructor(world: World, policy: 'Delete' | 'Retain') {
+  constructor(world: World) {
     this.#world = world;
-    this.#policy = policy;
   }
 
   tick(): void {
@@ -39,12 +36,11 @@ export class ModelProvisioner {
       });
     };
     const claim = server.all('PersistentVolumeClaim').find((each) => volumeNameOf(each) === name);
-    if (claim !== undefined) {
-      const initial = volume['status'] === undefined && {
-        persistentVolumeReclaimPolicy: this.#policy,
-      };
-      const claimRef = { name: claim.metadata.name, uid: claim.metadata.uid };
-      if (spec.claimRef?.uid !== claimRef.uid) put('Bound', { ...initial, claimRef });
+    const uid = claim?.metadata.uid;
+    if (claim !== undefined && (spec.claimRef?.uid ?? uid) === uid) {
+      const { namespace, name: claimName } = claim.metadata;
+      put('Bound', { claimRef: { namespace, name: claimName, uid } });
+      if (claim['status'] === undefined) kubernetes.volumes.bind(claim.metadata, name);
     } else if (spec.claimRef === undefined || spec.persistentVolumeReclaimPolicy === 'Delete') {
       if (spec.claimRef !== undefined) this.erased.add(name);
       server.remove('PersistentVolume', '', name);

@@ -39,10 +39,13 @@ export class ModelUsers {
     const askNodes = modelConnection(addresses, world);
     const ask = <T>(answer: (access: Access) => T): Promise<T> =>
       askNodes((nodes) => answer(this.of(nodes)));
-    const act = (what: string, action: (access: Access) => void): Promise<void> =>
+    const act = (
+      what: string,
+      action: (access: Access, nodes: ModelNodes) => void,
+    ): Promise<void> =>
       askNodes((nodes) => {
         onAct(what, nodes);
-        action(this.of(nodes));
+        action(this.of(nodes), nodes);
       });
     const isSame = (a: object, b: object): boolean => JSON.stringify(a) === JSON.stringify(b);
     return {
@@ -58,9 +61,15 @@ export class ModelUsers {
         listUserQuotas: () =>
           ask(({ limits }) => [...limits].map(([user, each]) => ({ user, quotas: each }))),
         upsertUser: ({ name, password }) =>
-          act(`put user ${name}`, ({ passwords }) => void passwords.set(name, password)),
+          act(`put user ${name}`, ({ passwords }, nodes) => {
+            passwords.set(name, password);
+            nodes.generated.set(name, false);
+          }),
         deleteUser: (name) =>
-          act(`delete user ${name}`, ({ passwords }) => void passwords.delete(name)),
+          act(`delete user ${name}`, ({ passwords }, nodes) => {
+            passwords.delete(name);
+            nodes.generated.delete(name);
+          }),
         alterAcls: ({ add = [], remove = [] }) =>
           act('alter rules', (access) => {
             if (add.length + remove.length > MAX_ACLS_PER_COMMAND)

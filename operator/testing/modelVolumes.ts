@@ -7,7 +7,7 @@ import type { FakeApiServer } from '../kube/testing/fakeApiServer.ts';
 import type { Stored } from '../kube/listWatch.ts';
 
 /** Of claims that name no other. */
-const DEFAULT_CLASS = 'disk';
+export const DEFAULT_CLASS = 'disk';
 
 interface Named {
   readonly namespace: string;
@@ -120,7 +120,7 @@ export class ModelVolumes {
 }
 
 function asClaim(object: Stored): Claim {
-  return object as unknown as Claim;
+  return { status: {}, ...object } as unknown as Claim;
 }
 
 function isGrowing(claim: Stored): boolean {

@@ -11,8 +11,6 @@ import { labelsOf } from '../desired/names.ts';
 import { NAMESPACE, World } from './world.ts';
 
 const NAME = 'sea';
-/** Of real time, on a busy machine. */
-const SCENARIO_MS_MAX = 60_000;
 const SETTLE_MS = 300_000;
 /**
  * Asked for by the API server, of whoever makes an object that blocks the deletion of its owner.
@@ -102,6 +100,15 @@ async function asked(): Promise<ReadonlySet<string>> {
   const metadata = { namespace: NAMESPACE, name: NAME, annotations };
   world.server.put({ kind: KIND, metadata });
   await world.run(SETTLE_MS);
+  // It resumes from its volumes.
+  world.apply(NAME, { paused: true });
+  await world.run(2000);
+  world.server.remove('StatefulSet', NAMESPACE, NAME);
+  for (const claim of world.server.all('PersistentVolumeClaim'))
+    world.server.remove('PersistentVolumeClaim', NAMESPACE, claim.metadata.name);
+  await world.run(10_000);
+  world.apply(NAME, { paused: false });
+  await world.run(10_000);
   expect(world.breaches).toEqual([]);
   return new Set(
     world.server.asked.map(({ verb, group, resource }) => `${verb} ${group}/${resource}`),
@@ -119,14 +126,10 @@ function leave(world: World, kind: string): void {
 }
 
 describe('the roles of the chart', () => {
-  test(
-    'grant exactly the permissions that the operator uses',
-    async () => {
-      const needed = [...(await asked()), BY_ADMISSION];
-      expect([...granted()].sort()).toEqual(needed.sort());
-    },
-    SCENARIO_MS_MAX,
-  );
+  test('grant exactly the permissions that the operator uses', async () => {
+    const needed = [...(await asked()), BY_ADMISSION];
+    expect([...granted()].sort()).toEqual(needed.sort());
+  });
 });
 
 test('the roles for people are neither bound nor aggregated, and a team cannot edit grants', () => {

@@ -25,6 +25,7 @@ export interface PoolOptions {
   readonly replicas?: number;
   readonly nodesPerHost?: number;
   readonly replacement?: Replacement;
+  readonly reclaimPolicy?: 'Delete' | 'Retain';
   readonly storage?: Partial<WalrusCluster['spec']['storage']>;
   /** A topic with one replica has two segments on each node. */
   readonly hasUnreplicatedTopic?: boolean;
@@ -57,6 +58,7 @@ export class PoolTrial {
     const trial = new PoolTrial(options);
     const { world, nodes } = trial;
     world.kubernetes.namesHosts = true;
+    world.kubernetes.reclaimPolicy = options.reclaimPolicy ?? 'Delete';
     world.apply(NAME, { replicas, storage: { size: '1Gi', lostDiskHold: '10s', ...storage } });
     const { placement } = world.clusterOf(NAME).spec;
     if (nodesPerHost !== undefined)

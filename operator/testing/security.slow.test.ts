@@ -63,7 +63,7 @@ class SecureWorld extends World {
     await this.run(2000);
     await this.settle(NAME, SETTLE_MS);
     expect(this.breaches).toEqual([]);
-    const wanted = wantedTls(withSecurityDefaults(this.clusterOf(NAME)));
+    const wanted = wantedTls(withSecurityDefaults(this.clusterOf(NAME), null));
     for (const tls of this.tlsOfPods) expect(tls).toEqual(wanted);
   }
 

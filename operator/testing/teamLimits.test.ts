@@ -33,7 +33,7 @@ test("a grant's storage quota follows the grant, also across operators, and spar
 function grantsCondition(world: TeamWorld): string {
   const { conditions = [] } = world.clusterOf('sea').status ?? {};
   const found = conditions.find(({ type }) => type === 'GrantsEnforced');
-  return `${found?.status} ${found?.reason}`;
+  return found === undefined ? 'absent' : `${found.status} ${found.reason}`;
 }
 
 test('a quota that the nodes cannot set is reported, and set later', async () => {
@@ -65,7 +65,7 @@ test('the nodes learn the teams of all grants, once the upgrade is final', async
   expect([grantsCondition(world), world.nodes.teams]).toEqual(['True Enforced', [billing]]);
   world.grant({});
   await world.run(2000);
-  expect([grantsCondition(world), world.nodes.teams]).toEqual(['False NotRequested', []]);
+  expect([grantsCondition(world), world.nodes.teams]).toEqual(['absent', []]);
 });
 
 test("a team sees its usage in its topic's status, which small changes do not rewrite", async () => {

@@ -270,6 +270,7 @@ test('objects that are applied again get their Secrets back, and no password is 
   for (const name of ['shop', 'changed']) world.declare(name);
   await world.run(1000);
   world.inCluster.passwords.set('changed', 'by hand');
+  world.kubernetes.nodesOf(NAMESPACE, CLUSTER).generated.set('changed', false);
   const { passwords } = world;
   const restore = loseObjects(world, ['WalrusCluster', USER_KIND]);
   await world.run(MINUTE_MS);
@@ -461,6 +462,7 @@ describe('in a restored cluster', () => {
     world.apply(CLUSTER, { restore });
     await world.settle(CLUSTER, 10 * MINUTE_MS);
     world.inCluster.passwords.set('shop', 'old');
+    world.kubernetes.nodesOf(NAMESPACE, CLUSTER).generated.set('shop', false);
     world.declare('shop');
     await world.run(MINUTE_MS);
     expect([world.reason('shop'), world.passwords]).toEqual(['PasswordKept', { shop: 'old' }]);

@@ -1,6 +1,5 @@
 /** Clusters that are too old for the operator, and versions that are too old for a cluster. */
 import { describe, expect, test } from '@jest/globals';
-import { CLIENT_DEFAULT_ANNOTATION } from '../api/securityDefaults.ts';
 import { KIND } from '../api/walrusCluster.ts';
 import { TOPIC_KIND } from '../api/walrusTopic.ts';
 import type { ModelNodes } from '../plan/testing/nodes.ts';
@@ -22,16 +21,11 @@ class VersionWorld extends World {
     await world.settle('sea', SETTLE_MS);
     world.kill(first);
     world.nodes.versionOf = () => version;
-    const { metadata, status } = world.clusterOf('sea');
-    const kept = Object.entries(metadata.annotations ?? {}).filter(
-      ([name]) => name !== CLIENT_DEFAULT_ANNOTATION,
-    );
-    const unclaimed = { namespace: NAMESPACE, name: 'sea', annotations: Object.fromEntries(kept) };
-    world.server.put({
-      kind: KIND,
-      metadata: unclaimed,
-      status: { ...status, nodes: status?.nodes.map((node) => ({ ...node, version })) },
-    });
+    const { status } = world.clusterOf('sea');
+    const nodes = status?.nodes.map((node) => ({ ...node, version }));
+    const conditions = status?.conditions.filter(({ type }) => type !== 'PortsClosed');
+    const metadata = { namespace: NAMESPACE, name: 'sea' };
+    world.server.put({ kind: KIND, metadata, status: { ...status, nodes, conditions } });
     world.apply('sea', { image: 'better' });
     return world;
   }

@@ -88,18 +88,17 @@ spec:
                     2 * self.placement.nodesPerHost"
                   message: replicas counts all nodes, and must be more than twice placement.nodesPerHost, so that they need three hosts.
                     For fewer hosts, use placement.allowSharedHosts instead
-                - rule: "!has(self.grants) || size(self.grants) == 0 || (has(self.security) && has(self.security.accessControl) &&
-                    self.security.accessControl == 'Enforced')"
-                  message: "grants need security.accessControl: Enforced in the spec, even if that is the default. It keeps the namespaces
-                    apart"
+                - rule: "!has(self.grants) || size(self.grants) == 0 || !has(self.security) || !has(self.security.accessControl) ||
+                    self.security.accessControl == 'Enforced'"
+                  message: "grants need security.accessControl: Enforced, which keeps the namespaces apart"
                 - rule: "!has(self.config) || !has(self.config.schemaRegistry) || !self.config.schemaRegistry || !has(self.listeners) ||
                     !has(self.listeners.external) || self.listeners.external.all(each, each.port != 8081)"
                   message: no listener can have the port 8081 while config.schemaRegistry is on
                 - rule: "!(has(self.listeners) && has(self.listeners.external) && self.listeners.external.exists(it, has(it.security) &&
-                    (has(it.security.tls) && it.security.tls != 'Disabled'))) || (has(self.security) &&
-                    (has(self.security.tls) && (has(self.security.tls.clients) && self.security.tls.clients !=
-                    'Disabled')))"
-                  message: "a listener with tls needs security.tls.clients: Optional or Required in the spec, even if that is the default"
+                    (has(it.security.tls) && it.security.tls != 'Disabled'))) || !has(self.security) ||
+                    (has(self.security.tls) && has(self.security.tls.clients) ? self.security.tls.clients != 'Disabled'
+                    : (!has(self.security.accessControl) || self.security.accessControl != 'Disabled'))"
+                  message: "a listener with tls needs security.tls.clients: Optional or Required"
                 - rule: "!(has(self.listeners) && has(self.listeners.external) && self.listeners.external.exists(it, has(it.security) &&
                     (has(it.security.clientCertificates) && it.security.clientCertificates != 'Disabled') &&
                     !has(it.security.clientCaSecretName))) || (has(self.security) && ((has(self.security.tls) &&
@@ -226,8 +225,9 @@ spec:
                             - Retain
                             - Delete
                           default: Retain
-                          description: Whether the volume claims are kept or deleted when the WalrusCluster is deleted. With Delete, they are also
-                            deleted when you delete only its StatefulSet by hand, unless you use --cascade=orphan.
+                          description: Retain keeps the volume claims when the WalrusCluster is deleted, and the volumes when their claims or the
+                            namespace are. With Delete, the claims go with the cluster, and also when you delete only
+                            its StatefulSet by hand, unless you use --cascade=orphan.
                     claimTemplate:
                       type: object
                       description: Metadata of new volume claims. Existing claims keep theirs.
@@ -1559,9 +1559,12 @@ spec:
                       message: must be a time in 0..10m (units ms, s, m, h, d)
                 security:
                   x-kubernetes-validations:
-                    - rule: "!has(self.authentication) || !self.authentication.required || (has(self.accessControl) && self.accessControl !=
+                    - rule: "!has(self.tls) || !has(self.tls.clientCaSecretName) || (has(self.tls) && has(self.tls.clients) ? self.tls.clients
+                        != 'Disabled' : (!has(self.accessControl) || self.accessControl != 'Disabled'))"
+                      message: "clientCaSecretName needs TLS for clients: set clients to Optional or Required"
+                    - rule: "!has(self.authentication) || !self.authentication.required || (!has(self.accessControl) || self.accessControl !=
                         'Disabled')"
-                      message: required authentication needs accessControl Log or Enforced in the spec, which gives the operator its user
+                      message: required authentication needs accessControl Log or Enforced, which gives the operator its user
                     - rule: "!has(self.authentication) || !has(self.authentication.mechanisms) || 'SCRAM-SHA-256' in
                         self.authentication.mechanisms"
                       message: authentication.mechanisms needs SCRAM-SHA-256, which the operator uses
@@ -1576,8 +1579,6 @@ spec:
                           message: clientCertificates needs the operator's own CA, not secretName or issuerRef
                         - rule: "!has(self.clientCaSecretName) || !has(self.clientCertificates) || !self.clientCertificates"
                           message: clientCaSecretName and clientCertificates are mutually exclusive
-                        - rule: "!has(self.clientCaSecretName) || (has(self.clients) && self.clients != 'Disabled')"
-                          message: "clientCaSecretName needs TLS for clients: set clients to Optional or Required"
                         - rule: "!has(self.principalMappingRules) || has(self.clientCaSecretName)"
                           message: principalMappingRules needs clientCaSecretName
                       type: object
@@ -1590,8 +1591,7 @@ spec:
                             - Optional
                             - Required
                           description: "TLS on the client port. Optional accepts both TLS and plaintext. Required rejects plaintext. Default:
-                            Required, but Disabled with accessControl: Disabled, and in a cluster that was created
-                            before version 0.10.0."
+                            Required, but Disabled with accessControl: Disabled."
                         nodes:
                           type: string
                           enum:
@@ -1686,8 +1686,8 @@ spec:
                         - Log
                         - Enforced
                       description: "The ACL mode. Disabled opens the client port to anybody. Log serves unauthorized requests and logs them.
-                        Enforced rejects them. Default: Enforced, but Disabled in a cluster that was created before
-                        version 0.10.0."
+                        Enforced rejects them. Default: Enforced. A running cluster that is more open stays so until you
+                        write the field."
                     aclSemantics:
                       type: string
                       enum:
@@ -1700,8 +1700,7 @@ spec:
                           message: "mechanisms needs required: true"
                       type: object
                       description: "How clients authenticate on the client port, the HTTP API, and listeners without their own. Default:
-                        required with accessControl: Enforced, except in a cluster that was created before version
-                        0.10.0."
+                        required with accessControl: Enforced."
                       required:
                         - required
                       properties:

@@ -98,7 +98,7 @@ app.kubernetes.io/version: {{ include "walrus.version" .Chart.AppVersion | quote
   verbs: [create]
 - apiGroups: ['']
   resources: [persistentvolumeclaims]
-  verbs: [get, list, watch, patch, delete]
+  verbs: [get, list, watch, create, patch, delete]
 - apiGroups: ['']
   resources: [services, serviceaccounts]
   verbs: [get, list, watch, create, patch, delete]

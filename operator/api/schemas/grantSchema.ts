@@ -123,7 +123,6 @@ export const grants = Type.Unsafe<readonly Static<typeof grant>[]>({
 });
 
 export const GRANTS_NEED_ACLS: Rule = {
-  rule: "!has(self.grants) || size(self.grants) == 0 || (has(self.security) && has(self.security.accessControl) && self.security.accessControl == 'Enforced')",
-  message:
-    'grants need security.accessControl: Enforced in the spec, even if that is the default. It keeps the namespaces apart',
+  rule: "!has(self.grants) || size(self.grants) == 0 || !has(self.security) || !has(self.security.accessControl) || self.security.accessControl == 'Enforced'",
+  message: 'grants need security.accessControl: Enforced, which keeps the namespaces apart',
 };

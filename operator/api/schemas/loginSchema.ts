@@ -78,8 +78,22 @@ export const listenerSecurity = object(
 
 /** `self.security` must meet a need if the security of any listener `it` meets a condition. */
 function needed(condition: string, need: string): string {
-  const isAsked = `has(self.listeners) && has(self.listeners.external) && self.listeners.external.exists(it, has(it.security) && ${condition})`;
-  return `!(${isAsked}) || (has(self.security) && (${need}))`;
+  return `!(${anyListener(condition)}) || (has(self.security) && (${need}))`;
+}
+
+function anyListener(condition: string): string {
+  return `has(self.listeners) && has(self.listeners.external) && self.listeners.external.exists(it, has(it.security) && ${condition})`;
+}
+
+/** Whether the client port has TLS, by `tls.clients` or its default. */
+export function hasClientTls(security: string): string {
+  const clients = `${security}.tls.clients`;
+  return `(has(${security}.tls) && has(${clients}) ? ${clients} != 'Disabled' : ${hasAcls(security)})`;
+}
+
+/** Whether access control is on, by `accessControl` or its default. */
+export function hasAcls(security: string): string {
+  return `(!has(${security}.accessControl) || ${security}.accessControl != 'Disabled')`;
 }
 
 const HAS_CLIENT_CA = 'has(self.security.tls) && has(self.security.tls.clientCaSecretName)';
@@ -88,12 +102,8 @@ const LACKS_OWN_CA = '!has(it.security.clientCaSecretName)';
 /** Rules of the whole spec. */
 export const LISTENER_NEEDS = [
   {
-    rule: needed(
-      isOn('it.security.tls'),
-      `has(self.security.tls) && ${isOn('self.security.tls.clients')}`,
-    ),
-    message:
-      'a listener with tls needs security.tls.clients: Optional or Required in the spec, even if that is the default',
+    rule: `!(${anyListener(isOn('it.security.tls'))}) || !has(self.security) || ${hasClientTls('self.security')}`,
+    message: 'a listener with tls needs security.tls.clients: Optional or Required',
   },
   {
     rule: needed(

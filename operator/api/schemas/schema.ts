@@ -82,7 +82,7 @@ const storage = object(
         'What happens to the volume claims.',
         object({
           onDelete: described(
-            'Whether the volume claims are kept or deleted when the WalrusCluster is deleted. With Delete, they are also deleted when you delete only its StatefulSet by hand, unless you use --cascade=orphan.',
+            'Retain keeps the volume claims when the WalrusCluster is deleted, and the volumes when their claims or the namespace are. With Delete, the claims go with the cluster, and also when you delete only its StatefulSet by hand, unless you use --cascade=orphan.',
             oneOf(['Retain', 'Delete'], 'Retain'),
           ),
         }),

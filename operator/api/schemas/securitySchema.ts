@@ -15,7 +15,13 @@ import {
   userName,
 } from './fields.ts';
 import { TOKEN_FIELDS } from './identitySchema.ts';
-import { TLS_MODES, authentication, principalMappingRules } from './loginSchema.ts';
+import {
+  TLS_MODES,
+  authentication,
+  hasAcls,
+  hasClientTls,
+  principalMappingRules,
+} from './loginSchema.ts';
 import { optionalAmount } from './nodeSettings.ts';
 
 const MINUTE = 60_000;
@@ -48,7 +54,7 @@ const tls = object(
   {
     clients: Type.Optional(
       described(
-        'TLS on the client port. Optional accepts both TLS and plaintext. Required rejects plaintext. Default: Required, but Disabled with accessControl: Disabled, and in a cluster that was created before version 0.10.0.',
+        'TLS on the client port. Optional accepts both TLS and plaintext. Required rejects plaintext. Default: Required, but Disabled with accessControl: Disabled.',
         oneOf(TLS_MODES),
       ),
     ),
@@ -108,10 +114,6 @@ const tls = object(
       message: 'clientCaSecretName and clientCertificates are mutually exclusive',
     },
     {
-      rule: "!has(self.clientCaSecretName) || (has(self.clients) && self.clients != 'Disabled')",
-      message: 'clientCaSecretName needs TLS for clients: set clients to Optional or Required',
-    },
-    {
       rule: '!has(self.principalMappingRules) || has(self.clientCaSecretName)',
       message: 'principalMappingRules needs clientCaSecretName',
     },
@@ -128,7 +130,7 @@ export const security = object(
     ),
     accessControl: Type.Optional(
       described(
-        'The ACL mode. Disabled opens the client port to anybody. Log serves unauthorized requests and logs them. Enforced rejects them. Default: Enforced, but Disabled in a cluster that was created before version 0.10.0.',
+        'The ACL mode. Disabled opens the client port to anybody. Log serves unauthorized requests and logs them. Enforced rejects them. Default: Enforced. A running cluster that is more open stays so until you write the field.',
         oneOf(['Disabled', 'Log', 'Enforced']),
       ),
     ),
@@ -140,7 +142,7 @@ export const security = object(
     ),
     authentication: Type.Optional(
       described(
-        'How clients authenticate on the client port, the HTTP API, and listeners without their own. Default: required with accessControl: Enforced, except in a cluster that was created before version 0.10.0.',
+        'How clients authenticate on the client port, the HTTP API, and listeners without their own. Default: required with accessControl: Enforced.',
         authentication,
       ),
     ),
@@ -166,9 +168,13 @@ export const security = object(
   },
   [
     {
-      rule: "!has(self.authentication) || !self.authentication.required || (has(self.accessControl) && self.accessControl != 'Disabled')",
+      rule: `!has(self.tls) || !has(self.tls.clientCaSecretName) || ${hasClientTls('self')}`,
+      message: 'clientCaSecretName needs TLS for clients: set clients to Optional or Required',
+    },
+    {
+      rule: `!has(self.authentication) || !self.authentication.required || ${hasAcls('self')}`,
       message:
-        'required authentication needs accessControl Log or Enforced in the spec, which gives the operator its user',
+        'required authentication needs accessControl Log or Enforced, which gives the operator its user',
     },
     {
       rule: "!has(self.authentication) || !has(self.authentication.mechanisms) || 'SCRAM-SHA-256' in self.authentication.mechanisms",

@@ -15,8 +15,8 @@ export function findTeamsToSet({ cluster, admin: { cluster: status } }: Seen): T
   return hasTeams(cluster, status) ? null : listTeams(cluster);
 }
 
-export function grantsEnforced({ cluster, admin }: Seen): Judgement<'GrantsEnforced'> {
-  if ((cluster.spec.grants ?? []).length === 0) return ['False', 'NotRequested', ''];
+export function grantsEnforced({ cluster, admin }: Seen): Judgement<'GrantsEnforced'> | null {
+  if ((cluster.spec.grants ?? []).length === 0) return null;
   const status = admin.cluster;
   if (status?.leader.isFresh !== true) return findLastJudgement(cluster);
   const missing = listMissingQuotas(cluster, status);

@@ -32,13 +32,13 @@ export function certificateStatusOf(observed: Observed): Status {
 }
 
 /** The condition CertificatesValid. It describes the Secret that the pods mount, not the spec. */
-export function certificatesValid(observed: Observed): Judgement<'CertificatesValid'> {
+export function certificatesValid(observed: Observed): Judgement<'CertificatesValid'> | null {
   const { cluster, security, pods, nowMs } = observed;
   const { mounted } = security;
   if (mounted === null) {
     const all = [wantedTls(cluster), ...pods.map(({ tls }) => tls)];
     const hasTls = all.some(({ secretName }) => secretName !== '');
-    return hasTls ? ['Unknown', 'NoCertificate', ''] : ['True', 'NotRequested', ''];
+    return hasTls ? ['Unknown', 'NoCertificate', ''] : null;
   }
   const phase = caPhaseOf(observed);
   const about = `The certificate in the Secret ${mounted.secretName}`;

@@ -1,10 +1,10 @@
 /** Decides which Secrets a cluster needs, and validates a supplied certificate. Pure. */
-import { certificateSource, retainsAuthority, wantedTls } from '../../api/security.ts';
+import { certificateSource, wantedTls } from '../../api/security.ts';
 import type { WalrusCluster } from '../../api/walrusCluster.ts';
 import { CERTIFICATE_KIND } from '../../desired/certificate.ts';
 import { FIRST_ORDINAL, nodeHost, podName } from '../../desired/names.ts';
 import { covers, serverNameOf } from '../../desired/security.ts';
-import type { Observed, SecurityView } from '../../observe/types.ts';
+import type { Observed } from '../../observe/types.ts';
 import { wantedNodes } from '../move/moveState.ts';
 import type { Finding } from '../step.ts';
 import { issuanceOrders } from './issuance.ts';
@@ -13,8 +13,8 @@ import type { IssuanceOrder } from './issuance.ts';
 /** Secrets to create or update, in this order. */
 export type SecretOrder =
   | { readonly type: 'Access' }
-  /** Give the CA the retention of the volumes. */
-  | { readonly type: 'Retention' }
+  /** Give a Secret the retention of the volumes. */
+  | { readonly type: 'Retention'; readonly name: string }
   /** Put the CAs of these Secrets into one, for a change of the issuer. */
   | { readonly type: 'Bundle'; readonly secretNames: readonly string[] }
   | IssuanceOrder;
@@ -28,7 +28,7 @@ export function secretOrders(seen: Observed): readonly SecretOrder[] {
   if (spec.paused) return issuanceOrders(seen);
   return [
     ...(security.hasAccess ? [] : [{ type: 'Access' } as const]),
-    ...retentionOrders(cluster, security),
+    ...security.wronglyRetained.map((name) => ({ type: 'Retention', name }) as const),
     ...issuanceOrders(seen),
     ...bundleOrders(seen),
   ];
@@ -44,14 +44,6 @@ function bundleOrders(seen: Observed): readonly SecretOrder[] {
       secretNames: all.map(({ secretName }) => secretName).filter((name) => name !== ''),
     },
   ];
-}
-
-function retentionOrders(
-  cluster: WalrusCluster,
-  { authority, isAuthorityRetained }: SecurityView,
-): readonly SecretOrder[] {
-  const isDone = authority === null || isAuthorityRetained === retainsAuthority(cluster);
-  return isDone ? [] : [{ type: 'Retention' }];
 }
 
 /** Whether pods may get the certificate that the spec names. */

@@ -114,6 +114,8 @@ export class ModelNodes {
   versionOf: (ordinal: number) => string = () => '1';
   featureLevel: number = FEATURE_LEVEL_MAX;
   teams: readonly Team[] = [];
+  /** Whether an operator has generated the password of a user, by name. */
+  readonly generated = new Map<string, boolean>();
   storageQuotas: readonly StorageQuota[] = [];
   /** Segments of which each disk has the only copy. */
   soleCopies = 0;
@@ -510,7 +512,7 @@ export class ModelNodes {
       nodeId,
       diskId,
       host: this.hosts.get(diskId) ?? `own-${nodeId}`,
-      zone: '',
+      zone: this.zones.get(nodeId) ?? '',
       version: this.versionOf(nodeId),
       peerAddress: this.strangers.includes(nodeId)
         ? '192.0.2.66:6001'

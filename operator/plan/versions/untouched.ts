@@ -5,8 +5,7 @@
  */
 import { OLDEST_PEER_VERSION, predatesOldestPeer } from '../../../base/cluster/oldestPeer.ts';
 import type { Condition } from '../../api/conditions.ts';
-import { INITIAL_STATUS } from '../../api/initialStatus.ts';
-import { clientDefaultOf } from '../../api/securityDefaults.ts';
+import { INITIAL_STATUS, withoutInitialStatus } from '../../api/initialStatus.ts';
 import { BOOTSTRAP_DISK_ANNOTATION } from '../../api/walrusCluster.ts';
 import type { WalrusCluster, WalrusClusterStatus } from '../../api/walrusCluster.ts';
 import { FIRST_ORDINAL, podName } from '../../desired/names.ts';
@@ -40,10 +39,15 @@ export function findUntouchedMessage({ status }: WalrusCluster): string | null {
 }
 
 /** Whether it ran under an earlier operator, and this one has not taken it over yet. */
+export function isOfEarlierOperator(cluster: WalrusCluster): boolean {
+  const { metadata, status } = withoutInitialStatus(cluster);
+  const hasBegun = metadata.annotations?.[BOOTSTRAP_DISK_ANNOTATION] !== undefined;
+  // Every operator that runs supported nodes writes this condition.
+  return hasBegun && status?.conditions.every(({ type }) => type !== 'PortsClosed') === true;
+}
+
 function isInherited({ cluster, statefulSet, pods }: Observed): boolean {
-  const hasBegun = cluster.metadata.annotations?.[BOOTSTRAP_DISK_ANNOTATION] !== undefined;
-  const hasRun = hasBegun && cluster.status !== undefined;
-  return hasRun && clientDefaultOf(cluster) === null && (statefulSet !== null || pods.length > 0);
+  return isOfEarlierOperator(cluster) && (statefulSet !== null || pods.length > 0);
 }
 
 /**
