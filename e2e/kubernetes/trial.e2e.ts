@@ -36,8 +36,11 @@ test('accessControl: Disabled opens the client port, and the status says so', as
   });
 });
 
-test('removing that field closes it again', async () => {
+test('without that field it stays open and asks for the mode, and Enforced closes it', async () => {
   await sea.patch({ security: null });
+  await sea.says('ConfigurationValid', /add to spec.security: accessControl: Disabled/);
+  expect(await sea.walrus(['topic', 'list'])).toContain('orders');
+  await sea.patch({ security: { accessControl: 'Enforced' } });
   await sea.becomes('PortsClosed', 'AllClosed');
   await sea.ready();
   await sea.kubectl(['wait', 'wuser/sea-app', '--for=condition=Ready', '--timeout=60s']);

@@ -67,6 +67,7 @@ const KUBERNETES_MINUTES_DEFAULT = 4;
 export const KUBERNETES_MINUTES: Readonly<Record<string, number>> = {
   'kubernetes/autoscaler': 8,
   'kubernetes/closing': 9,
+  'kubernetes/certificates': 15,
   'kubernetes/company': 8,
   'kubernetes/core': 7,
   'kubernetes/emptyVolumes': 9,
