@@ -1,4 +1,4 @@
-/** The Node.js of the image. A checkout runs on the machine's, which may be any later build. */
+/** The Node.js of the image. A checkout runs on the machine's instead. */
 import { hash } from 'node:crypto';
 import fs from 'node:fs';
 import path from 'node:path';
