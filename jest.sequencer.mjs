@@ -22,6 +22,7 @@ export default class WithoutSlowFiles extends Sequencer {
       const advice = 'To include them: TEST_EFFORT=short npm test';
       process.stderr.write(`Leaving ${tests.length - due.length} slow files to CI. ${advice}\n`);
     }
-    return super.sort(due);
+    // In a new clone jest knows no durations. A slow file that starts last would run alone.
+    return super.sort(due).toSorted((a, b) => isSlow(b.path) - isSlow(a.path));
   }
 }

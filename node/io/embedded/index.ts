@@ -89,6 +89,7 @@ const OPTIONS: OptionsOf<OpenStoreOptions> = {
  * @throws {WalrusError} INVALID_CONFIG, DATA_DIR_LOCKED, WRONG_DATA_DIR, UNSUPPORTED_VERSION,
  *   DISK_FAILED
  */
+// oxlint-disable-next-line typescript/require-await -- a failure must reject the promise
 export async function openStore(options: OpenStoreOptions): Promise<EmbeddedStore> {
   const {
     directory,
@@ -99,7 +100,7 @@ export async function openStore(options: OpenStoreOptions): Promise<EmbeddedStor
     restore = false,
   } = checkOptions(OPTIONS, options);
   installZlib(zlib);
-  return await openEmbedded({
+  return openEmbedded({
     // A restore must not create a directory that would later pass for an empty store.
     disk: readOnly
       ? openReadOnlyDisk(directory)
