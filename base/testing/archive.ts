@@ -1,11 +1,13 @@
 /** Golden directories: a JSON object of paths and their bytes in base64, compressed with Brotli. */
 import fs from 'node:fs';
 import path from 'node:path';
-import { brotliCompressSync, brotliDecompressSync } from 'node:zlib';
+import { brotliCompressSync, brotliDecompressSync, constants } from 'node:zlib';
 
 export function packArchive(files: Iterable<readonly [string, Uint8Array]>): Uint8Array {
   const texts = Array.from(files, ([name, bytes]) => [name, Buffer.from(bytes).toString('base64')]);
-  return brotliCompressSync(JSON.stringify(Object.fromEntries(texts)));
+  // The default quality takes 25 times as long for a node's files, and saves only 6%.
+  const params = { [constants.BROTLI_PARAM_QUALITY]: 9, [constants.BROTLI_PARAM_LGWIN]: 24 };
+  return brotliCompressSync(JSON.stringify(Object.fromEntries(texts)), { params });
 }
 
 export function unpackArchive(archive: Uint8Array): [path: string, bytes: Uint8Array][] {

@@ -85,12 +85,12 @@ interface Means {
   readonly command: readonly string[];
 }
 
-function prepare({ extras, scenario }: ChaosOptions, directory: string): Means {
+async function prepare({ extras, scenario }: ChaosOptions, directory: string): Promise<Means> {
   if (scenario !== 'faults') return { extras: [], smallDisk: null, command: present };
   const leaveOut = (extra: Extra, why: string): void => {
     process.stderr.write(`chaos: without ${extra}: ${why}\n`);
   };
-  const released = extras.includes('upgrade') ? releasedCommand(directory) : null;
+  const released = extras.includes('upgrade') ? await releasedCommand() : null;
   let smallDisk: SmallDisk | null = null;
   try {
     if (extras.includes('fullDisk')) smallDisk = SmallDisk.mount(directory);
@@ -114,7 +114,7 @@ async function main(given: LocalOptions): Promise<boolean> {
   const directory =
     given.dataDir ?? fs.mkdtempSync(path.join(os.tmpdir(), `walrus-chaos-${given.seed}-`));
   process.stderr.write(`chaos: seed ${given.seed}, data and logs in ${directory}\n`);
-  const { extras, smallDisk, command } = prepare(given, directory);
+  const { extras, smallDisk, command } = await prepare(given, directory);
   const options = { ...given, extras };
   const cluster = await Cluster.start({
     nodesCount: options.nodes,

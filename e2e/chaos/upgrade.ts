@@ -1,7 +1,6 @@
 /** A rolling upgrade, node by node among the other faults, from the latest release. */
-import path from 'node:path';
 import { FEATURE_LEVEL_MAX } from '../../base/cluster/features.ts';
-import { RELEASES, checkOut, isKnown } from '../upgrade/released.ts';
+import { PREVIOUS_COMMIT, isKnown, previousCommand } from '../upgrade/released.ts';
 import { finishUpgrade as askToFinish } from '../launcher/adminPort.ts';
 import { WHOLE_MS_MAX } from '../launcher/cluster.ts';
 import type { Cluster } from '../launcher/cluster.ts';
@@ -9,9 +8,8 @@ import type { LongFault } from './longFaults.ts';
 import { waitFor } from '../../scripts/tools/wait.ts';
 
 /** @returns the arguments of node for the latest release; null when the history lacks it. */
-export function releasedCommand(directory: string): string[] | null {
-  const commit = Object.values(RELEASES).at(-1) ?? '';
-  return isKnown(commit) ? checkOut(commit, path.join(directory, 'released')) : null;
+export async function releasedCommand(): Promise<string[] | null> {
+  return isKnown(PREVIOUS_COMMIT) ? await previousCommand('node') : null;
 }
 
 /** Restarts one of the nodes that still run the release. */

@@ -4,12 +4,11 @@ import { execFile } from 'node:child_process';
 import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
-import { OLDEST_PEER_VERSION } from '../../base/cluster/oldestPeer.ts';
 import { connect } from '../../client/index.ts';
 import type { Client } from '../../client/index.ts';
 import { waitFor } from '../../scripts/tools/wait.ts';
 import { Cluster } from '../launcher/cluster.ts';
-import { RELEASES, checkOut, isKnown } from '../upgrade/released.ts';
+import { PREVIOUS_COMMIT, isKnown, previousCommand } from '../upgrade/released.ts';
 import { runChecked, walrus } from './walrus.ts';
 
 const LIMIT_MS = 120_000;
@@ -131,15 +130,13 @@ test('ACLs name transactional ids', async () => {
   await run('acl remove ann');
 });
 
-const PREVIOUS_COMMIT = RELEASES[OLDEST_PEER_VERSION];
-
 (isKnown(PREVIOUS_COMMIT) ? test : test.skip)(
   'a client of the previous release reads committed records, and across gaps',
   async () => {
-    const [main = ''] = checkOut(PREVIOUS_COMMIT, path.join(directory, 'previous'));
+    const command = await previousCommand('consume');
     const consume = (topic: string): Promise<string> =>
       new Promise((resolve) => {
-        const args = [main, 'consume', topic, '--addr', cluster.addresses.join()];
+        const args = [...command, topic, '--addr', cluster.addresses.join()];
         execFile(process.execPath, args, (_, out, err) => resolve(out + err));
       });
     expect(await consume('orders')).toBe('one\ntwo\n');

@@ -1,5 +1,5 @@
 /** Real processes lose two of three disks, and come back by following what the commands print. */
-import { afterEach, expect, test } from '@jest/globals';
+import { afterEach, expect } from '@jest/globals';
 import { spawnSync } from 'node:child_process';
 import fs from 'node:fs';
 import os from 'node:os';
@@ -13,7 +13,7 @@ import type { NodeProcess } from '../launcher/nodeProcess.ts';
 import { NODE_COMMAND } from '../launcher/nodeProcess.ts';
 import { waitFor } from '../../scripts/tools/wait.ts';
 import { runChecked, waitForOutput, walrus } from '../cli/walrus.ts';
-import { RELEASES, checkOut, isKnown, loadEarlierClients } from '../upgrade/released.ts';
+import { RECORDED_RELEASES, extractRecorded } from '../upgrade/recorded.ts';
 
 const TEST_MS_MAX = 300_000;
 const WAIT_MS_MAX = 90_000;
@@ -63,39 +63,24 @@ async function expectRecords(node: NodeProcess, records: string): Promise<void> 
   expect([status, stdout]).toEqual([0, records]);
 }
 
-async function begin(commit?: string, hasStore = false): Promise<void> {
+async function begin(hasStore = false): Promise<void> {
   directory = fs.mkdtempSync(path.join(os.tmpdir(), 'walrus-quorum-'));
-  const command =
-    commit === undefined ? NODE_COMMAND : checkOut(commit, path.join(directory, 'old'));
   const settings = hasStore ? ['--object-store', path.join(directory, 'bucket')] : [];
-  cluster = await Cluster.start({ nodesCount: 3, directory, command, settings });
+  cluster = await Cluster.start({ nodesCount: 3, directory, settings });
   survivor = assertDefined(cluster.nodes[2], 'There are three nodes');
   lost = cluster.nodes.slice(0, 2);
-  const cli = commit === undefined ? null : await loadEarlierClients(path.join(directory, 'cli'));
-  const run = async (wanted: RegExp, ...args: string[]): Promise<void> => {
-    if (cli === null) {
-      await until(survivor, args, wanted);
-      return;
-    }
-    await waitFor(args.join(' '), WAIT_MS_MAX, () => {
-      const all = [cli.cli, ...args, '--addr', survivor.clientAddress];
-      const { status, stdout } = spawnSync(process.execPath, all, { encoding: 'utf8' });
-      return status === 0 && wanted.test(stdout);
-    });
-  };
-  await run(/( voter .*){2}/s, 'cluster', 'status');
-  await run(/^/, 'topic', 'create', 'orders', '--replication-factor', '3');
-  for (const value of ['one', 'two']) await run(/^/, 'put', 'orders', value);
-  await run(/may be/, 'cluster', 'can-restart', '1');
-  for (const node of cluster.nodes) node.command = NODE_COMMAND;
+  await until(survivor, ['cluster', 'status'], /( voter .*){2}/s);
+  await until(survivor, ['topic', 'create', 'orders', '--replication-factor', '3'], /^/);
+  for (const value of ['one', 'two']) await until(survivor, ['put', 'orders', value], /^/);
+  await until(survivor, ['cluster', 'can-restart', '1'], /may be/);
 }
 
-async function recoverAndStart(): Promise<void> {
+async function recoverAndStart(peerAddress: string): Promise<void> {
   const before = fingerprint(survivor);
   expect(await dump(survivor)).toEqual({ code: 0, out: RECORDS, err: '' });
   expect((await recover()).out).toMatch(/^orders +0 +2 +- +from 2 on .*Nothing was changed/ms);
   expect(fingerprint(survivor)).toEqual(before);
-  expect((await recover('--yes')).out).toContain(`--join ${survivor.peerAddress}`);
+  expect((await recover('--yes')).out).toContain(`--join ${peerAddress}`);
   expect((await recover('--yes')).out).toContain('Nothing to recover');
   cluster.startNode(survivor);
   await waitFor('the survivor serves', WAIT_MS_MAX, () => survivor.isReady());
@@ -105,10 +90,7 @@ async function recoverAndStart(): Promise<void> {
 }
 
 async function replaceLost(): Promise<void> {
-  for (const node of lost) {
-    fs.rmSync(node.dataDir, { recursive: true });
-    cluster.startNode(node);
-  }
+  for (const node of lost) cluster.startNode(node);
   await cluster.waitUntilReady();
   await until(survivor, ['segment', 'list'], /\.\.2 .*\d,\d,\d/);
   await expectRecords(survivor, RECORDS); // the log ends with the gap
@@ -169,13 +151,16 @@ testInFull(
   TEST_MS_MAX,
 );
 
-for (const [release, commit] of Object.entries(RELEASES)) {
-  (isKnown(commit) ? testInFull : test.skip)(
+for (const release of RECORDED_RELEASES) {
+  testInFull(
     `a disk of release ${release} is exported and recovered`,
     async () => {
-      await begin(commit);
-      await Promise.all(cluster.nodes.map((node) => node.kill()));
-      await recoverAndStart();
+      directory = fs.mkdtempSync(path.join(os.tmpdir(), 'walrus-quorum-'));
+      extractRecorded(`survivor-${release}`, directory);
+      cluster = await Cluster.create({ nodesCount: 3, directory });
+      survivor = assertDefined(cluster.nodes[2], 'There are three nodes');
+      lost = cluster.nodes.slice(0, 2);
+      await recoverAndStart(fs.readFileSync(path.join(directory, 'peer-address'), 'utf8'));
       await replaceLost();
     },
     TEST_MS_MAX,
@@ -185,7 +170,7 @@ for (const [release, commit] of Object.entries(RELEASES)) {
 testInFull(
   'a recovery stops for a newer backup, and replaces it only after a claim',
   async () => {
-    await begin(undefined, true);
+    await begin(true);
     const bucket = path.join(directory, 'bucket');
     await until(survivor, ['cluster', 'backup'], /backed up/i);
     await survivor.stop();

@@ -12,14 +12,14 @@ import { assertDefined } from '../../base/assert.ts';
 import { pause, waitFor } from '../../scripts/tools/wait.ts';
 import { Cluster } from '../launcher/cluster.ts';
 import { WALRUS } from '../launcher/nodeProcess.ts';
-import { RELEASES, checkOut, isKnown, loadEarlierClients } from '../upgrade/released.ts';
+import { extractRecorded } from '../upgrade/recorded.ts';
 import { ClientProcess, outputOf } from './clientProcess.ts';
 import { PROGRAMS } from './groupClients.ts';
 import { installOne, javaCommand } from './install.ts';
 import type { Run } from './outcome.ts';
 
-/** It also removed the last record of a log. */
-const EARLIER_COMMIT = RELEASES['0.4.0'];
+/** A stopped node with the topics of `writeCompacted`. That release removed a log's last record. */
+const EARLIER_NODE = 'compacted-0.4.0';
 const WAIT_MS_MAX = 60_000;
 /** How long a reader that has everything is watched for more. */
 const QUIET_MS = 2000;
@@ -98,33 +98,21 @@ export async function buildReaders({ cache, directory }: Run): Promise<void> {
   await outputOf([...go, '-o', path.join(directory, 'readers'), source('readers.go')], log);
 }
 
-async function fillEarlierNode(directory: string, { addresses }: Cluster): Promise<string[]> {
-  const earlier = await loadEarlierClients(path.join(directory, 'clients'));
-  const client = await earlier.connect({ addresses });
-  try {
-    return await writeCompacted(client, 'earlier', 0);
-  } finally {
-    await client.close();
-  }
-}
-
 /** Takes one node through an upgrade and a forced recovery, and reads after each step. */
 export async function runShapes(run: Run, readers: readonly Reader[]): Promise<void> {
   const { directory } = run;
   const log = path.join(directory, 'commands.log');
   await buildReaders(run);
-  const present = [WALRUS, 'node'];
-  const hasHistory = isKnown(EARLIER_COMMIT);
-  const command = hasHistory ? checkOut(EARLIER_COMMIT, path.join(directory, 'earlier')) : present;
+  extractRecorded(EARLIER_NODE, directory);
   const settings = ['--compaction-interval', '500ms', '--session-timeout', '10s'];
-  const cluster = await Cluster.start({ nodesCount: 1, directory, command, settings });
+  const cluster = await Cluster.start({ nodesCount: 1, directory, settings });
   run.onEnd(() => cluster.end());
   const node = assertDefined(cluster.nodes[0], 'The cluster has a node');
   const client = await connect({ addresses: cluster.addresses });
   run.onEnd(() => client.close());
-  const topics = hasHistory ? await fillEarlierNode(directory, cluster) : [];
+  const topics = (await client.admin.listTopics()).map(({ name }) => name);
   const start = async (): Promise<void> => {
-    cluster.startNode(node, { isCreator: true, command: present });
+    cluster.startNode(node, { isCreator: true });
     await cluster.waitUntilReady();
   };
   const readAll = async (stage: string): Promise<void> => {
@@ -132,9 +120,7 @@ export async function runShapes(run: Run, readers: readonly Reader[]): Promise<v
     const expected = { stage, topics, records, address: node.clientAddress };
     await Promise.all(readers.map((reader) => checkReader(run, reader, expected)));
   };
-  await node.stop();
-  await start();
-  topics.push(...(await writeCompacted(client, 'present', 1)), await writeAborted(client));
+  topics.push(...(await writeCompacted(client)), await writeAborted(client));
   await readAll('gaps');
   await node.stop();
   await outputOf(
@@ -160,20 +146,16 @@ async function write(client: Client, topic: string, pairs: readonly string[]): P
   await producer.close();
 }
 
-/** @param lastCount - How many tombstones this version leaves at the end of a log. */
-async function writeCompacted(
-  client: Client,
-  prefix: string,
-  lastCount: number,
-): Promise<string[]> {
+/** This version leaves a tombstone that is the last record of its log. */
+async function writeCompacted(client: Client): Promise<string[]> {
   const shapes = [
-    { name: 'tombstone', pairs: ['a=1', 'b=1', 'c=1', 'b'], leftCount: 2 + lastCount },
-    { name: 'all-deleted', pairs: ['a=1', 'a'], leftCount: lastCount },
+    { name: 'tombstone', pairs: ['a=1', 'b=1', 'c=1', 'b'], leftCount: 3 },
+    { name: 'all-deleted', pairs: ['a=1', 'a'], leftCount: 1 },
     { name: 'between', pairs: ['a=1', `b=${LARGE}`, 'a', `c=${LARGE}`], leftCount: 2 },
     { name: 'transaction', pairs: ['a=1', 'b=1'], leftCount: 2 },
   ];
   const written = shapes.map(async ({ name, pairs, leftCount }) => {
-    const topic = `${prefix}-${name}`;
+    const topic = `present-${name}`;
     await client.admin.createTopic({ name: topic, configs: COMPACTED });
     await write(client, topic, pairs);
     if (name === 'transaction')

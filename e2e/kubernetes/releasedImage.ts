@@ -5,7 +5,7 @@ import path from 'node:path';
 import { cacheRoot } from '../../scripts/tools/cache.ts';
 import { run } from '../../scripts/tools/commands.ts';
 import type { LocalCluster } from '../kube/cluster.ts';
-import { unpackSource } from '../upgrade/released.ts';
+import { unpack } from '../upgrade/released.ts';
 
 const BUILD_MS_MAX = 300_000;
 
@@ -15,7 +15,7 @@ export async function loadReleasedImage(kube: LocalCluster, commit: string): Pro
   const archive = path.join(cacheRoot(process.env), `released-${commit}.tar`);
   if (!fs.existsSync(archive)) {
     using folder = fs.mkdtempDisposableSync(path.join(os.tmpdir(), 'walrus-released-'));
-    unpackSource(commit, folder.path);
+    unpack(commit, folder.path);
     // The script first installs what the release's lock file names.
     const args = ['run', 'image', '--', '--out', `${archive}.new`, '--name', name];
     await run('npm', args, { cwd: folder.path, timeoutMs: BUILD_MS_MAX });

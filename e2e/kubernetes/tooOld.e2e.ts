@@ -7,13 +7,13 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { OLDEST_PEER_VERSION } from '../../base/cluster/oldestPeer.ts';
 import { removeDefinition } from '../kube/definition.ts';
 import type { VerifiedLoad } from '../load/verifiedLoad.ts';
-import { RELEASES, isKnown, unpack } from '../upgrade/released.ts';
-import type { Release } from '../upgrade/released.ts';
+import type { Release } from '../upgrade/recorded.ts';
+import { RELEASES, installPrevious, isKnown, unpack } from '../upgrade/released.ts';
 import { loadReleasedImage } from './releasedImage.ts';
 import { CHART, TestedCluster, WHOLE } from './testedCluster.ts';
 import type { LoadChoices } from './testedCluster.ts';
 
-const TOO_OLD = '0.8.0';
+const TOO_OLD = '0.9.0';
 /** Longer than the operator's resync interval. */
 const CALM_MS = 20_000;
 const TEST_MS_MAX = 900_000;
@@ -42,9 +42,7 @@ async function install(version: Release, values: readonly string[]): Promise<voi
 /** This library rejects such old nodes, so the load uses that of the previous release. */
 async function importEarlierLoad(): Promise<LoadChoices> {
   const commit = RELEASES[OLDEST_PEER_VERSION];
-  const folder = path.join(directory, 'load');
-  unpack(commit, folder);
-  const file = path.join(folder, 'e2e', 'load', 'verifiedLoad.ts');
+  const file = path.join(await installPrevious(), 'e2e', 'load', 'verifiedLoad.ts');
   const earlier = (await import(file)) as { VerifiedLoad: typeof VerifiedLoad };
   return { Load: earlier.VerifiedLoad, image: await loadReleasedImage(sea.kube, commit) };
 }
@@ -77,7 +75,7 @@ testOfHistory(
       await sea.becomes('Ready', 'VersionTooOld');
       const objects = await describeObjects();
       expect(objects.join()).not.toMatch(/sea-access|sea-ca/);
-      await sea.says('UpgradeBlocked', /Nodes run 0\.8\.0.* from 0\.9\.0/);
+      await sea.says('UpgradeBlocked', /Nodes run 0\.9\.0.* from 0\.10\.0/);
       await delay(CALM_MS);
       expect(await sea.uids()).toEqual(pods);
 

@@ -49,8 +49,8 @@ export class Cluster {
     this.#directory = options.directory;
   }
 
-  /** Starts all nodes and waits until they serve. */
-  static async start(options: ClusterOptions): Promise<Cluster> {
+  /** Chooses the nodes' ports, and starts none of them. */
+  static async create(options: ClusterOptions): Promise<Cluster> {
     const { directory, command, dataDirs, spareCount = 0 } = options;
     const logDir = path.join(directory, 'logs');
     fs.mkdirSync(logDir, { recursive: true });
@@ -67,7 +67,12 @@ export class Cluster {
       clientName: 'chaos',
       requestTimeoutMs: ASK_TIMEOUT_MS,
     });
-    const cluster = new Cluster({ places, failures }, client, options);
+    return new Cluster({ places, failures }, client, options);
+  }
+
+  /** Starts all nodes and waits until they serve. */
+  static async start(options: ClusterOptions): Promise<Cluster> {
+    const cluster = await Cluster.create(options);
     try {
       // The first node creates the cluster; from then on everyone joins, so that an emptied disk
       // creates none.
@@ -75,7 +80,7 @@ export class Cluster {
       await cluster.waitUntilReady();
     } catch (error) {
       await cluster.end();
-      const reasons = [messageOf(error), ...failures].join('; ');
+      const reasons = [messageOf(error), ...cluster.failures].join('; ');
       throw new Error(`The cluster did not start: ${reasons}`, { cause: error });
     }
     return cluster;

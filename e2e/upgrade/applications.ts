@@ -1,5 +1,5 @@
 /** Applications that use the features of 0.4.0 while its cluster is upgraded. */
-import { expect } from '@jest/globals';
+import assert from 'node:assert/strict';
 import type { Client } from '../../client/index.ts';
 import { pause, waitFor } from '../../scripts/tools/wait.ts';
 import { WHOLE_MS_MAX } from '../launcher/cluster.ts';
@@ -50,7 +50,7 @@ function transactions(client: Client, topic: string): Load {
       await pause(PAUSE_MS);
       throw new Error(OUTDATED);
     });
-    await expect(aborted).rejects.toThrow(OUTDATED);
+    await assert.rejects(aborted, { message: OUTDATED });
     await client.transaction((tx) => tx.send(topic, { value }));
   });
 }

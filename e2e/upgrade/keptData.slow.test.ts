@@ -1,22 +1,26 @@
-/** An upgrade deletes nothing that the old release would have kept. */
+/**
+ * An upgrade deletes nothing that the old release would have kept. The recorded data has a finite
+ * retention, so the node's clock is set back to the moment at which the release stopped.
+ */
 import { expect, test } from '@jest/globals';
 import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
-import { predatesOldestPeer } from '../../base/cluster/oldestPeer.ts';
-import { effort } from '../../base/testing/effort.ts';
-import * as library from '../../client/index.ts';
+import { OLDEST_PEER_VERSION } from '../../base/cluster/oldestPeer.ts';
+import { effort, isFull } from '../../base/testing/effort.ts';
+import { connect } from '../../client/index.ts';
 import { pause, waitFor } from '../../scripts/tools/wait.ts';
-import { finishUpgrade } from '../launcher/adminPort.ts';
 import { Cluster, WHOLE_MS_MAX } from '../launcher/cluster.ts';
 import type { NodeProcess } from '../launcher/nodeProcess.ts';
 import { NODE_COMMAND } from '../launcher/nodeProcess.ts';
 import { reachLevel } from '../chaos/upgrade.ts';
-import * as oldData from './oldData.ts';
-import { COMPACTED, EVICTED, compact, create, evicted } from './oldData.ts';
-import type { Site } from './oldData.ts';
-import { RELEASES, checkOut, isKnown, releasedLevel, testedReleases, unpack } from './released.ts';
-import type { Release } from './released.ts';
+import { COMPACTED, EVICTED, compact, create, evicted, inventoryOf } from './oldData.ts';
+import type { Inventory, Site } from './oldData.ts';
+import { KEPT_SETTINGS } from './record/keptNode.ts';
+import type { Kept } from './record/keptNode.ts';
+import { RECORDED_RELEASES, extractRecorded, isSince, readJson } from './recorded.ts';
+import type { Release } from './recorded.ts';
+import { PREVIOUS_COMMIT, isKnown, previousCommand } from './released.ts';
 
 const TEST_MS_MAX = 400_000;
 /** No setting makes the first pass over idle groups come sooner. */
@@ -74,109 +78,74 @@ function logged(node: NodeProcess, message: string): Promise<void> {
   return waitFor(message, WHOLE_MS_MAX, () => node.readLog().includes(message, length));
 }
 
-/** The program that fills a release's node, and later lists what it has. */
-interface Application {
-  readonly connect: typeof library.connect;
-  writeOldData(site: LeveledSite): Promise<void>;
-  inventoryOf(site: LeveledSite): Promise<Record<string, unknown>>;
+/** This version may tell more about an object than the release did. */
+async function expectInventory(site: Site, recorded: Inventory): Promise<void> {
+  const found = await inventoryOf(site, recorded);
+  expect(Object.keys(found).sort()).toEqual(Object.keys(recorded).sort());
+  expect(found).toMatchObject(recorded);
 }
 
-/** The application of 0.9.0 uses only the features of this level. */
-type LeveledSite = Site & { readonly featureLevel: number };
-
-/**
- * This library refuses nodes before 0.9.0. That of 0.9.0 works with them, and with this version.
- */
-async function loadApplication(version: Release, folder: string): Promise<Application> {
-  if (!predatesOldestPeer(version)) return { ...library, ...oldData };
-  unpack(RELEASES['0.9.0'], folder);
-  return {
-    ...((await import(path.join(folder, 'client/index.ts'))) as typeof library),
-    ...((await import(path.join(folder, 'e2e/upgrade/oldData.ts'))) as typeof oldData),
-  };
+/** A bucket's objects are as old as their files. */
+function extractKept(release: Release, directory: string): Kept {
+  extractRecorded(`kept-${release}`, directory);
+  const kept = readJson(directory, 'kept.json') as Kept;
+  const stoppedAt = new Date(kept.stoppedAtMs);
+  for (const name of fs.readdirSync(directory, { recursive: true, encoding: 'utf8' }))
+    fs.utimesSync(path.join(directory, name), stoppedAt, stoppedAt);
+  return kept;
 }
 
-function hasObjectStore(version: Release): boolean {
-  return releasedLevel(version) >= releasedLevel('0.4.0');
+function withClockBehind(behindMs: number, command: readonly string[]): string[] {
+  const module = `const { now } = Date; Date.now = () => now() - ${behindMs};`;
+  return ['--import', `data:text/javascript,${encodeURIComponent(module)}`, ...command];
 }
 
-async function upgrade(
-  cluster: Cluster,
-  version: Release,
-  application: Application,
-): Promise<void> {
+/** @param rollback - The command of the release, if the node can go back to it. */
+async function upgrade(release: Release, rollback: readonly string[] | null): Promise<void> {
+  const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'walrus-kept-'));
+  const { stoppedAtMs, inventory } = extractKept(release, directory);
+  const behindMs = Date.now() - stoppedAtMs;
+  const hasStore = isSince(release, '0.4.0');
+  const settings = [...KEPT_SETTINGS];
+  if (hasStore) settings.push('--object-store', path.join(directory, 'bucket'));
+  const busy = [...NODE_COMMAND, ...FREQUENT_JOBS];
+  const command = withClockBehind(behindMs, busy);
+  const cluster = await Cluster.start({ nodesCount: 1, directory, command, settings });
   const node = cluster.nodes[0]!;
-  const { command: released } = node;
-  const { addresses } = cluster;
-  const featureLevel = releasedLevel(version);
-  const hasStore = hasObjectStore(version);
-  const restart = async (command: readonly string[], extra: readonly string[]): Promise<void> => {
+  const restart = async (next: readonly string[]): Promise<void> => {
     await node.stop();
-    cluster.startNode(node, { isCreator: true, command, extra });
+    cluster.startNode(node, { isCreator: true, command: withClockBehind(behindMs, next) });
     await cluster.waitUntilReady();
   };
-  const address = addresses.join();
-  const site = { client: await library.connect({ addresses }), address };
-  const oldSite = { client: await application.connect({ addresses }), address, featureLevel };
+  const client = await connect({ addresses: cluster.addresses });
+  const site = { client, address: node.clientAddress, nowMs: () => Date.now() - behindMs };
   try {
-    if (featureLevel > 1)
-      await waitFor(
-        'its level',
-        WHOLE_MS_MAX,
-        async () => (await finishUpgrade(cluster)) === featureLevel,
-      );
-    await application.writeOldData(oldSite);
-    const kept = await application.inventoryOf(oldSite);
-
-    await restart(NODE_COMMAND, FREQUENT_JOBS);
     await runJobs(site, node, hasStore);
-    expect(await application.inventoryOf(oldSite)).toEqual(kept);
+    await expectInventory(site, inventory);
 
-    if (!predatesOldestPeer(version)) {
-      await restart(released, []);
-      expect(await application.inventoryOf(oldSite)).toEqual(kept);
-      await restart(NODE_COMMAND, FREQUENT_JOBS);
+    if (rollback !== null) {
+      await restart(rollback);
+      await expectInventory(site, inventory);
+      await restart(busy);
     }
 
     await reachLevel(cluster);
     await runJobs(site, node, hasStore);
     // Without the cache, evicted records must come from the store.
-    if (hasStore) await restart(NODE_COMMAND, []);
-    expect(await application.inventoryOf(oldSite)).toEqual(kept);
-    expect(cluster.failures).toEqual([]);
+    if (hasStore) await restart(NODE_COMMAND);
+    await expectInventory(site, inventory);
   } finally {
-    site.client.abort();
-    oldSite.client.abort();
+    client.abort();
+    await cluster.remove();
   }
 }
 
-for (const version of testedReleases()) {
-  const commit = RELEASES[version];
-  const testOfHistory = isKnown(commit) ? test : test.skip;
-  testOfHistory(
-    `old data of ${version} stays before and after finalizing`,
-    async () => {
-      using directory = fs.mkdtempDisposableSync(path.join(os.tmpdir(), 'walrus-upgrade-'));
-      const command = checkOut(commit, path.join(directory.path, 'released'));
-      const application = await loadApplication(version, path.join(directory.path, 'application'));
-      const settings = ['--max-segment-age', '1s', '--shutdown-timeout', '5s'];
-      if (hasObjectStore(version))
-        settings.push('--object-store', path.join(directory.path, 'bucket'));
-      // Since that release, nodes reject new ACLs while access control is off.
-      if (releasedLevel(version) >= releasedLevel('0.10.0'))
-        settings.push('--access-control', 'log');
-      const cluster = await Cluster.start({
-        nodesCount: 1,
-        directory: directory.path,
-        command,
-        settings,
-      });
-      try {
-        await upgrade(cluster, version, application);
-      } finally {
-        await cluster.end();
-      }
-    },
-    TEST_MS_MAX,
-  );
-}
+// With full effort, a test mostly waits for the pass over idle groups.
+test.concurrent.each(isFull ? RECORDED_RELEASES : [OLDEST_PEER_VERSION as Release])(
+  'old data of %s stays before and after finalizing',
+  async (release) => {
+    const canRollBack = release === OLDEST_PEER_VERSION && isKnown(PREVIOUS_COMMIT);
+    await upgrade(release, canRollBack ? await previousCommand('node') : null);
+  },
+  TEST_MS_MAX,
+);

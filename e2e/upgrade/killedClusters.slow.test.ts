@@ -13,44 +13,24 @@ import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { expect, test } from '@jest/globals';
-import { extractArchive } from '../../base/testing/archive.ts';
+import { predatesOldestPeer } from '../../base/cluster/oldestPeer.ts';
+import { KeyedSemaphore } from '../../base/scheduling/keyedSemaphore.ts';
 import { connect } from '../../client/index.ts';
-import type { Client, ConsumedRecord } from '../../client/index.ts';
+import type { Client } from '../../client/index.ts';
 import { waitFor } from '../../scripts/tools/wait.ts';
 import { reachLevel } from '../chaos/upgrade.ts';
 import { Cluster, WHOLE_MS_MAX } from '../launcher/cluster.ts';
+import { readAllTopics, readTopic } from './oldData.ts';
+import { RECORDED_RELEASES, TESTDATA, extractRecorded, isSince, readJson } from './recorded.ts';
+import type { Release } from './recorded.ts';
+import { expectRollRefused } from './refusedRoll.ts';
 
-const TEST_MS_MAX = 180_000;
-const FOLDER = 'e2e/upgrade/testdata';
-const RELEASES = [
-  { release: '0.1.0', hasUser: false, hasBucket: false },
-  { release: '0.2.0', hasUser: true, hasBucket: false },
-  { release: '0.3.0', hasUser: true, hasBucket: false },
-  { release: '0.4.0', hasUser: true, hasBucket: true },
-  { release: '0.5.0', hasUser: true, hasBucket: true },
-  { release: '0.6.0', hasUser: true, hasBucket: true },
-  { release: '0.7.0', hasUser: true, hasBucket: true },
-  { release: '0.8.0', hasUser: true, hasBucket: true },
-  { release: '0.9.0', hasUser: true, hasBucket: true },
-];
-
-async function readTopic(client: Client, topic: string): Promise<string[]> {
-  const records: ConsumedRecord[] = [];
-  for await (const record of await client.consumer({ topic, until: 'latest' }))
-    records.push(record);
-  return records
-    .sort((a, b) => a.partition - b.partition || a.offset - b.offset)
-    .map(
-      ({ partition, offset, timestampMs, key, value }) =>
-        `${partition}/${offset} ${timestampMs} ${String(key)}=${String(value)}`,
-    );
-}
+const TEST_MS_MAX = 400_000;
+/** A test waits for half of its time. More clusters at once would starve on a small machine. */
+const CLUSTERS = new KeyedSemaphore(2);
 
 async function expectRecordsAndOffsets(client: Client, release: string): Promise<void> {
-  const found: Record<string, string[]> = {};
-  for (const { name } of await client.admin.listTopics())
-    found[name] = await readTopic(client, name);
-  expect(found).toEqual(JSON.parse(fs.readFileSync(`${FOLDER}/records-${release}.json`, 'utf8')));
+  expect(await readAllTopics(client)).toEqual(readJson(TESTDATA, `records-${release}.json`));
   expect(await client.admin.listGroupOffsets('billing')).toMatchObject([
     { topic: 'orders', partition: 0, offset: 11 },
     { topic: 'orders', partition: 1, offset: 17 },
@@ -96,29 +76,39 @@ async function expectTransactionsContinue(client: Client): Promise<void> {
   expect(await read()).toEqual(['a=committed', 'c=committed', 'e=new']);
 }
 
-test.each(RELEASES)(
-  'a killed cluster of $release opens whole, and continues',
-  async ({ release, hasUser, hasBucket }) => {
-    const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'walrus-killed-'));
-    extractArchive(`${FOLDER}/cluster-${release}.json.br`, directory);
-    const settings = hasBucket ? ['--object-store', path.join(directory, 'bucket')] : [];
-    const cluster = await Cluster.start({ nodesCount: 3, directory, settings });
-    const client = await connect({ addresses: cluster.addresses });
-    try {
-      await expectRecordsAndOffsets(client, release);
-      await reachLevel(cluster);
-      await expectRecordsAndOffsets(client, release);
-      if (hasUser) await expectUserAndConfig(cluster);
-      if (hasBucket) {
-        await expectQueueContinues(client);
-        await expectTransactionsContinue(client);
-      }
-      const producer = await client.producer({ topic: 'orders' });
-      expect(await producer.deliver({ value: 'new', partition: 1 })).toMatchObject({ offset: 22 });
-    } finally {
-      client.abort();
-      await cluster.remove();
+async function openAndContinue(release: Release): Promise<void> {
+  const [hasUser, hasBucket] = [isSince(release, '0.2.0'), isSince(release, '0.4.0')];
+  const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'walrus-killed-'));
+  extractRecorded(`cluster-${release}`, directory);
+  const settings = hasBucket ? ['--object-store', path.join(directory, 'bucket')] : [];
+  if (predatesOldestPeer(release)) await expectRollRefused(release, directory, settings);
+  // A majority is enough. The third node comes later.
+  const cluster = await Cluster.start({ nodesCount: 2, spareCount: 1, directory, settings });
+  const client = await connect({ addresses: cluster.addresses });
+  try {
+    await expectRecordsAndOffsets(client, release);
+    await cluster.admitSpare();
+    await reachLevel(cluster);
+    await expectRecordsAndOffsets(client, release);
+    if (hasUser) await expectUserAndConfig(cluster);
+    if (hasBucket) {
+      await expectQueueContinues(client);
+      await expectTransactionsContinue(client);
     }
+    const producer = await client.producer({ topic: 'orders' });
+    expect(await producer.deliver({ value: 'new', partition: 1 })).toMatchObject({ offset: 22 });
+  } finally {
+    client.abort();
+    await cluster.remove();
+  }
+}
+
+test.concurrent.each(RECORDED_RELEASES)(
+  'a killed cluster of %s opens whole, and continues',
+  async (release) => {
+    const permit = CLUSTERS.request('');
+    await permit.granted;
+    await openAndContinue(release).finally(() => permit.release());
   },
   TEST_MS_MAX,
 );

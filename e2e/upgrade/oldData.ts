@@ -1,18 +1,23 @@
 /** Data of each feature of the previous release, with old timestamps and a finite retention. */
-import { expect } from '@jest/globals';
-import type { Client, TopicConfigValues } from '../../client/index.ts';
+import assert from 'node:assert/strict';
+import type { Client, ConsumedRecord, TopicConfigValues } from '../../client/index.ts';
 import { mirrorWorld } from '../../mirror/io/mirrorWorld.ts';
 import { Destination } from '../../mirror/destination.ts';
 import { encodeSourceBatch } from '../../client/testing/sourceBatches.ts';
 import { waitFor } from '../../scripts/tools/wait.ts';
 import { WHOLE_MS_MAX } from '../launcher/cluster.ts';
-import { walrus } from '../cli/walrus.ts';
+import { runChecked } from '../cli/walrus.ts';
 import { valuesOf } from './applications.ts';
 
 export interface Site {
   readonly client: Client;
   readonly address: string;
+  /** The time on the node's clock. */
+  nowMs(): number;
 }
+
+/** What clients can see, by topic, group and feature, as it is in JSON. */
+export type Inventory = Record<string, unknown>;
 
 const RETENTION_MS = 3_600_000;
 const LONG_AGO_MS = Date.UTC(2020, 0);
@@ -26,9 +31,10 @@ export const COMPACTED = {
 export const EVICTED = { 'local.retention.ms': 1000, 'segment.entries': 1 } as const;
 
 /** Writes one record that is long overdue by its timestamp, one that is just due, and a new one. */
-export async function fill({ client }: Site, topic: string): Promise<void> {
-  const producer = await client.producer({ topic });
-  for (const [at, timestampMs] of [LONG_AGO_MS, Date.now() - RETENTION_MS, Date.now()].entries())
+async function fill(site: Site, topic: string): Promise<void> {
+  const producer = await site.client.producer({ topic });
+  const nowMs = site.nowMs();
+  for (const [at, timestampMs] of [LONG_AGO_MS, nowMs - RETENTION_MS, nowMs].entries())
     await producer.deliver({ key: KEYS[at] ?? '', value: `${topic} ${at}`, timestampMs });
   await producer.close();
 }
@@ -50,7 +56,7 @@ export async function compact(site: Site, topic: string): Promise<void> {
 }
 
 /** Waits until the first records are only in the object store. */
-export function evicted({ client }: Site, topic: string): Promise<void> {
+export function evicted({ client }: Pick<Site, 'client'>, topic: string): Promise<void> {
   return waitFor(`${topic} is evicted`, WHOLE_MS_MAX, async () => {
     const { partitions } = await client.admin.describeTopic(topic);
     return (partitions[0]?.segments[0]?.baseOffset ?? 0) > 0;
@@ -63,8 +69,8 @@ async function mirror(site: Site, topic: string, cutover?: 'Promote' | 'Failover
     const source = { clusterId: 'kafka', topicId: '' };
     await destination.create({ name: topic, partitions: 1, configs: {}, source });
     const { topicId } = await site.client.admin.describeTopic(topic);
-    const dueMs = Date.now() - RETENTION_MS;
-    const records = [dueMs, LONG_AGO_MS, Date.now()].map((timestampMs, offset) => ({
+    const dueMs = site.nowMs() - RETENTION_MS;
+    const records = [dueMs, LONG_AGO_MS, site.nowMs()].map((timestampMs, offset) => ({
       offset,
       timestampMs,
       key: 'k',
@@ -122,7 +128,7 @@ const WRITERS: Readonly<Record<string, (site: Site) => Promise<unknown>>> = {
       );
       throw new Error('abort');
     });
-    await expect(aborted).rejects.toThrow('abort');
+    await assert.rejects(aborted, { message: 'abort' });
     await site.client.transaction((tx) =>
       tx.send('ledger', { value: 'committed', timestampMs: LONG_AGO_MS }),
     );
@@ -145,9 +151,9 @@ const WRITERS: Readonly<Record<string, (site: Site) => Promise<unknown>>> = {
   },
   async topicRestores(site) {
     await create(site, 'restored');
-    expect(await walrus(site.address, ['cluster', 'backup'])).toMatchObject({ code: 0 });
+    await runChecked(site.address, 'cluster backup');
     await site.client.admin.deleteTopic('restored');
-    expect(await walrus(site.address, ['topic', 'restore', 'restored'])).toMatchObject({ code: 0 });
+    await runChecked(site.address, 'topic restore restored');
   },
   mirrors: (site) =>
     Promise.all([
@@ -172,12 +178,17 @@ export async function writeOldData(site: Site): Promise<void> {
   await Promise.all(Object.values(WRITERS).map((write) => write(site)));
 }
 
-/** Everything that clients can see of that data. */
-export async function inventoryOf(site: Site): Promise<Record<string, unknown>> {
-  const { admin } = site.client;
-  const found: Record<string, unknown> = {};
-  for (const { name } of await admin.listTopics())
-    found[`topic ${name}`] = await recordsOf(site, name);
+/**
+ * Everything that clients can see of that data.
+ * @param recorded - An earlier inventory. The features that its release lacked are left out.
+ */
+export async function inventoryOf({ client }: Site, recorded?: Inventory): Promise<Inventory> {
+  const { admin } = client;
+  const found: Inventory = {};
+  for (const [topic, records] of Object.entries(await readAllTopics(client))) {
+    assert.ok(records.length >= KEYS.length, `${topic} has only ${records.length} records`);
+    found[`topic ${topic}`] = records.toSorted();
+  }
   for (const group of await admin.listGroups())
     found[`group ${group}`] = (await admin.listGroupOffsets(group)).map(({ offset }) => offset);
   const readers: Readonly<Record<string, () => Promise<unknown>>> = {
@@ -193,17 +204,27 @@ export async function inventoryOf(site: Site): Promise<Record<string, unknown>> 
       (await admin.listMirrors()).topics.map((each) => [each.topic, each.mirror.state]),
     clientIdQuotas: () => admin.listClientQuotas(),
   };
-  for (const [feature, read] of Object.entries(readers)) found[feature] = await read();
-  return found;
+  for (const [feature, read] of Object.entries(readers))
+    if (recorded === undefined || feature in recorded) found[feature] = await read();
+  return JSON.parse(JSON.stringify(found)) as Inventory;
 }
 
-async function recordsOf({ client }: Site, topic: string): Promise<string[]> {
-  const records: string[] = [];
-  for await (const { partition, offset, timestampMs, key, value } of await client.consumer({
-    topic,
-    until: 'latest',
-  }))
-    records.push(`${partition}/${offset} ${timestampMs} ${String(key)}=${String(value)}`);
-  expect([topic, records.length >= KEYS.length]).toEqual([topic, true]);
-  return records.sort();
+/** Returns a line for each record, in the order of partitions and offsets. */
+export async function readTopic(client: Client, topic: string): Promise<string[]> {
+  const records: ConsumedRecord[] = [];
+  for await (const record of await client.consumer({ topic, until: 'latest' }))
+    records.push(record);
+  return records
+    .sort((a, b) => a.partition - b.partition || a.offset - b.offset)
+    .map(
+      ({ partition, offset, timestampMs, key, value }) =>
+        `${partition}/${offset} ${timestampMs} ${String(key)}=${String(value)}`,
+    );
+}
+
+export async function readAllTopics(client: Client): Promise<Record<string, string[]>> {
+  const found: Record<string, string[]> = {};
+  for (const { name } of await client.admin.listTopics())
+    found[name] = await readTopic(client, name);
+  return found;
 }

@@ -1,78 +1,46 @@
-/** The source of released versions, from the history of this checkout. */
+/** The previous release, from the history of this checkout. Older ones are data (recorded.ts). */
 import { spawnSync } from 'node:child_process';
 import fs from 'node:fs';
 import path from 'node:path';
-import type * as Library from '../../client/index.ts';
+import { OLDEST_PEER_VERSION } from '../../base/cluster/oldestPeer.ts';
 import { RELEASES } from '../../scripts/release/releases.ts';
+import { cacheRoot, isBuilt, makeWhole } from '../../scripts/tools/cache.ts';
+import { run } from '../../scripts/tools/commands.ts';
 
 const ROOT = path.resolve(import.meta.dirname, '..', '..');
+const INSTALL_MS_MAX = 280_000;
 
 export { RELEASES };
 
-interface EarlierClients {
-  readonly connect: typeof Library.connect;
-  /** The file that Node.js runs. */
-  readonly cli: string;
-}
-
-export type Release = keyof typeof RELEASES;
-
-/** Lists the releases to upgrade from: the one that TEST_RELEASE names, or else all. */
-export function testedReleases(): Release[] {
-  const wanted = process.env['TEST_RELEASE'];
-  const all = Object.keys(RELEASES) as Release[];
-  const tested = all.filter((version) => version === (wanted ?? version));
-  if (tested.length === 0) throw new Error(`TEST_RELEASE must be one of ${all.join(', ')}`);
-  return tested;
-}
-
-/** Whether this is the suite of the latest release, which every commit passes. */
-export function isLatestTested(): boolean {
-  return testedReleases().at(-1) === Object.keys(RELEASES).at(-1);
-}
-
-/** Each release has added one feature level. */
-export function releasedLevel(version: Release): number {
-  return Object.keys(RELEASES).indexOf(version) + 1;
-}
+export const PREVIOUS_COMMIT = RELEASES[OLDEST_PEER_VERSION];
 
 /** Whether the history has a commit: a shallow clone, or an archive, has none. */
 export function isKnown(commit: string): boolean {
   return spawnSync('git', ['cat-file', '-e', `${commit}^{commit}`], { cwd: ROOT }).status === 0;
 }
 
-/** As Git pathspecs. The folders differ between releases. */
-const PROGRAM = [
-  '.',
-  ...['docs', 'e2e', 'bench', 'examples', 'tla', '*.test.ts'].map((each) => `:!${each}`),
-];
-
 /**
- * Writes what a commit runs of into a folder. @returns the arguments of node that start its node.
+ * Installs the previous release once, with the runtime dependencies of its own lock file.
+ * @returns its folder in the cache, which other processes share.
  */
-export function checkOut(commit: string, folder: string): string[] {
-  unpack(commit, folder, PROGRAM);
-  return [path.join(folder, 'cli', 'main.ts'), 'node'];
+export async function installPrevious(): Promise<string> {
+  const folder = path.join(cacheRoot(process.env), `released-${PREVIOUS_COMMIT}`);
+  if (await isBuilt(folder)) return folder;
+  await makeWhole(folder, async (cwd) => {
+    unpack(PREVIOUS_COMMIT, cwd);
+    const args = ['ci', '--omit=dev', '--ignore-scripts', '--no-audit', '--no-fund'];
+    await run('npm', args, { cwd, timeoutMs: INSTALL_MS_MAX });
+  });
+  return folder;
 }
 
-/**
- * Writes the last release whose clients work with nodes of all earlier ones into a folder. Tests
- * fill such nodes through it.
- */
-export async function loadEarlierClients(folder: string): Promise<EarlierClients> {
-  unpack(RELEASES['0.9.0'], folder);
-  const library = (await import(path.join(folder, 'client/index.ts'))) as typeof Library;
-  return { connect: library.connect, cli: path.join(folder, 'cli', 'main.ts') };
+/** Returns the arguments of Node.js that run a command of the previous release's CLI. */
+export async function previousCommand(...args: string[]): Promise<string[]> {
+  return [path.join(await installPrevious(), 'cli', 'walrus.mjs'), ...args];
 }
 
-/** Writes parts of a commit into a folder, or all of it, with the packages of this checkout. */
+/** Writes parts of a commit into a folder, or all of it, without any packages. */
 export function unpack(commit: string, folder: string, parts: readonly string[] = []): void {
-  unpackSource(commit, folder, parts);
-  fs.symlinkSync(path.join(ROOT, 'node_modules'), path.join(folder, 'node_modules'));
-}
-
-/** As `unpack`, without any packages. */
-export function unpackSource(commit: string, folder: string, parts: readonly string[] = []): void {
   const options = { cwd: ROOT, maxBuffer: 2 ** 28 };
   const archive = spawnSync('git', ['archive', commit, ...parts], options);
   if (archive.status !== 0) throw new Error(archive.stderr.toString());

@@ -1,17 +1,17 @@
-/** A cluster of the last release that enforces ACLs without TLS closes its peer port under load. */
+/** A cluster of the previous release that enforces ACLs without TLS is upgraded under load. */
 import { afterEach, expect, test } from '@jest/globals';
 import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { assertDefined } from '../../base/assert.ts';
+import { FEATURE_LEVEL_MAX } from '../../base/cluster/features.ts';
 import { connect } from '../../client/index.ts';
-import type { Client } from '../../client/index.ts';
 import { waitFor } from '../../scripts/tools/wait.ts';
 import { Cluster, WHOLE_MS_MAX } from '../launcher/cluster.ts';
 import { logWith } from '../launcher/logs.ts';
 import { NODE_COMMAND, createNodes } from '../launcher/nodeProcess.ts';
 import { sendNumbers, valuesOf } from './applications.ts';
-import { RELEASES, checkOut, isKnown, isLatestTested } from './released.ts';
+import { PREVIOUS_COMMIT, isKnown, previousCommand } from './released.ts';
 
 const TEST_MS_MAX = 400_000;
 const TOPIC = 'orders';
@@ -35,10 +35,13 @@ async function roll(cluster: Cluster, command: readonly string[], count = 3): Pr
   }
 }
 
-/** Its clients have no credentials, and rely on ACLs that allow `*`. */
+/** Its clients have no credentials, and rely on ACLs for `anonymous`. */
 async function startSecured(directory: string, command: readonly string[], tokenFile: string) {
   const settings = ['--admin-token-file', tokenFile, '--shutdown-timeout', '5s'];
-  const cluster = await Cluster.start({ nodesCount: 3, directory, command, settings });
+  // Nodes reject new ACLs while access control is off.
+  let accessControl = 'log';
+  const ownSettings = (): string[] => ['--access-control', accessControl];
+  const cluster = await Cluster.start({ nodesCount: 3, directory, command, settings, ownSettings });
   cleanups.push(() => cluster.end());
   await cluster.createTopic(TOPIC);
   await waitFor('all vote', WHOLE_MS_MAX, async () => (await cluster.votersCount()) === 3);
@@ -46,24 +49,24 @@ async function startSecured(directory: string, command: readonly string[], token
   cleanups.push(() => client.abort());
   await client.admin.alterAcls({
     add: [
-      { principal: '*', operation: 'All', resource: 'topic', name: TOPIC },
-      { principal: '*', operation: 'Describe', resource: 'cluster' },
+      { principal: 'anonymous', operation: 'All', resource: 'topic', name: TOPIC },
+      { principal: 'anonymous', operation: 'Describe', resource: 'cluster' },
     ],
   });
-  settings.push('--access-control', 'on');
+  accessControl = 'on';
   await Promise.all(cluster.nodes.map((node) => node.kill()));
   for (const node of cluster.nodes) cluster.startNode(node);
   await cluster.waitUntilReady();
   return { cluster, client };
 }
 
-async function finalize(cluster: Cluster, client: Client, token: string): Promise<void> {
+async function finalize(cluster: Cluster, token: string): Promise<void> {
   const { ports } = assertDefined(cluster.nodes[0], 'The cluster has nodes');
   const request = { method: 'POST', headers: { authorization: `Bearer ${token}` } };
-  await waitFor('the ACLs for * are copied', WHOLE_MS_MAX, async () => {
-    await fetch(`http://127.0.0.1:${ports.http}/admin/v1/upgrade`, request);
-    const acls = await client.admin.listAcls();
-    return acls.filter(({ principal }) => principal === 'anonymous').length === 2;
+  await waitFor('the upgrade is final', WHOLE_MS_MAX, async () => {
+    const response = await fetch(`http://127.0.0.1:${ports.http}/admin/v1/upgrade`, request);
+    const { featureLevel } = (await response.json()) as { featureLevel?: number };
+    return featureLevel === FEATURE_LEVEL_MAX;
   });
 }
 
@@ -93,44 +96,42 @@ async function expectWeakerNodeRefused(cluster: Cluster): Promise<void> {
   await cluster.waitUntilReady();
 }
 
-const oldestPeer = RELEASES['0.9.0'];
 // A clone without history has nothing to begin with.
-const testOfHistory = isKnown(oldestPeer) ? test : test.skip;
+const testOfHistory = isKnown(PREVIOUS_COMMIT) ? test : test.skip;
 
-if (isLatestTested())
-  testOfHistory(
-    'a secured cluster of 0.9.0 is upgraded, rotates its token, and admits no stranger',
-    async () => {
-      const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'walrus-secured-'));
-      cleanups.push(() => fs.rmSync(directory, { recursive: true, force: true }));
-      const released = checkOut(oldestPeer, path.join(directory, 'released'));
-      const tokenFile = path.join(directory, 'token');
-      fs.writeFileSync(tokenFile, `${FIRST_TOKEN}\n`);
-      const { cluster, client } = await startSecured(directory, released, tokenFile);
+testOfHistory(
+  'a secured cluster of the previous release is upgraded, rotates its token, and admits no stranger',
+  async () => {
+    const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'walrus-secured-'));
+    cleanups.push(() => fs.rmSync(directory, { recursive: true, force: true }));
+    const released = await previousCommand('node');
+    const tokenFile = path.join(directory, 'token');
+    fs.writeFileSync(tokenFile, `${FIRST_TOKEN}\n`);
+    const { cluster, client } = await startSecured(directory, released, tokenFile);
 
-      const stop = new AbortController();
-      const steps = async (): Promise<void> => {
-        await roll(cluster, NODE_COMMAND, 2);
-        await roll(cluster, released, 1);
-        await roll(cluster, NODE_COMMAND);
-        await finalize(cluster, client, FIRST_TOKEN);
-        for (const [index, command] of [released, NODE_COMMAND].entries())
-          await expectStrangerRefused(cluster, path.join(directory, `stranger-${index}`), command);
-        fs.writeFileSync(tokenFile, `${FIRST_TOKEN}\r\n${SECOND_TOKEN}\r\n`);
-        await roll(cluster, NODE_COMMAND, 1);
-        fs.writeFileSync(tokenFile, SECOND_TOKEN);
-        await expectWeakerNodeRefused(cluster);
-      };
-      const sent = sendNumbers(client, TOPIC, stop.signal, () => undefined);
-      const done = steps().finally(() => stop.abort());
-      // No node may be started after the test has ended.
-      await Promise.allSettled([sent, done]);
-      const [count] = await Promise.all([sent, done]);
+    const stop = new AbortController();
+    const steps = async (): Promise<void> => {
+      await roll(cluster, NODE_COMMAND, 2);
+      await roll(cluster, released, 1);
+      await roll(cluster, NODE_COMMAND);
+      await finalize(cluster, FIRST_TOKEN);
+      for (const [index, command] of [released, NODE_COMMAND].entries())
+        await expectStrangerRefused(cluster, path.join(directory, `stranger-${index}`), command);
+      fs.writeFileSync(tokenFile, `${FIRST_TOKEN}\r\n${SECOND_TOKEN}\r\n`);
+      await roll(cluster, NODE_COMMAND, 1);
+      fs.writeFileSync(tokenFile, SECOND_TOKEN);
+      await expectWeakerNodeRefused(cluster);
+    };
+    const sent = sendNumbers(client, TOPIC, stop.signal, () => undefined);
+    const done = steps().finally(() => stop.abort());
+    // No node may be started after the test has ended.
+    await Promise.allSettled([sent, done]);
+    const [count] = await Promise.all([sent, done]);
 
-      const numbers = Array.from({ length: count }, (_, index) => String(index));
-      expect(await valuesOf(client, TOPIC)).toEqual(numbers);
-      expect((await client.admin.describeCluster()).nodes).toHaveLength(3);
-      expect(cluster.failures).toEqual([]);
-    },
-    TEST_MS_MAX,
-  );
+    const numbers = Array.from({ length: count }, (_, index) => String(index));
+    expect(await valuesOf(client, TOPIC)).toEqual(numbers);
+    expect((await client.admin.describeCluster()).nodes).toHaveLength(3);
+    expect(cluster.failures).toEqual([]);
+  },
+  TEST_MS_MAX,
+);

@@ -4,7 +4,7 @@ import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { assertDefined } from '../../base/assert.ts';
-import { predatesOldestPeer } from '../../base/cluster/oldestPeer.ts';
+import { FEATURE_LEVEL_MIN } from '../../base/cluster/features.ts';
 import { SOFTWARE_VERSION } from '../../base/version.ts';
 import { connect, isWalrusError } from '../../client/index.ts';
 import type { Client } from '../../client/index.ts';
@@ -21,8 +21,7 @@ import { NODE_COMMAND } from '../launcher/nodeProcess.ts';
 import { AGED_TOPICS, age, expectAgedRecords } from './agedData.ts';
 import { type Load, WINDOW, applicationsOf, sendNumbers, valuesOf } from './applications.ts';
 import { KAFKA_TOPIC, KafkaUse, NEW_GROUP, NEW_TOPIC } from './kafkaUse.ts';
-import { RELEASES, checkOut, isKnown, releasedLevel, testedReleases } from './released.ts';
-import type { Release } from './released.ts';
+import { PREVIOUS_COMMIT, installPrevious, isKnown, previousCommand } from './released.ts';
 
 const TEST_MS_MAX = 400_000;
 const TOPIC = 'orders';
@@ -88,15 +87,14 @@ async function roll(
 interface Released {
   readonly cluster: Cluster;
   readonly client: Client;
-  readonly folder: string;
+  readonly directory: string;
   readonly command: readonly string[];
 }
 
-async function start(version: Release, hasStore: boolean): Promise<Released> {
+async function start(hasStore: boolean): Promise<Released> {
   const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'walrus-upgrade-'));
   cleanups.push(() => fs.rmSync(directory, { recursive: true, force: true }));
-  const folder = path.join(directory, 'released');
-  const command = checkOut(RELEASES[version], folder);
+  const command = await previousCommand('node');
   const settings = ['--max-segment-age', '2s', '--shutdown-timeout', '5s', ...ACCEPTS_ACLS];
   if (hasStore) settings.push('--object-store', path.join(directory, 'bucket'));
   const cluster = await Cluster.start({ nodesCount: 3, directory, command, settings });
@@ -105,7 +103,7 @@ async function start(version: Release, hasStore: boolean): Promise<Released> {
   await waitFor('all vote', TEST_MS_MAX, async () => (await cluster.votersCount()) === 3);
   const client = await connect({ addresses: cluster.addresses });
   cleanups.push(() => client.abort());
-  return { cluster, client, folder, command };
+  return { cluster, client, directory, command };
 }
 
 /**
@@ -156,7 +154,7 @@ async function upgrade(
 
 /** Upgrades under the load of Kafka's protocol too, and then uses the release's own library. */
 async function upgradeWithKafka(released: Released, level: number): Promise<void> {
-  const { cluster, client, folder } = released;
+  const { cluster, client, directory } = released;
   await waitFor('its level', TEST_MS_MAX, async () => (await finishUpgrade(cluster)) === level);
   const kafka = new KafkaUse(cluster.addresses, client);
   cleanups.push(() => kafka.close());
@@ -175,8 +173,8 @@ async function upgradeWithKafka(released: Released, level: number): Promise<void
 
   await kafka.useConfigs();
   const program = [process.execPath, path.join(__dirname, 'releasedClient.mjs')];
-  const args = [folder, cluster.addresses.join(), NEW_TOPIC];
-  const printed = await outputOf([...program, ...args], path.join(folder, 'client.log'));
+  const args = [await installPrevious(), cluster.addresses.join(), NEW_TOPIC];
+  const printed = await outputOf([...program, ...args], path.join(directory, 'client.log'));
   expect(JSON.parse(printed.join(''))).toMatchObject({
     values: ['a', 'b'],
     groups: [NEW_GROUP, 'busy', 'idle', 'library', 'reset'],
@@ -207,42 +205,41 @@ async function expectNoRollback({ cluster, command }: Released): Promise<void> {
   await cluster.waitUntilReady();
 }
 
-// One at a time: a single cluster under these loads keeps a core busy.
-for (const version of testedReleases().filter((each) => !predatesOldestPeer(each))) {
-  // A clone without history has nothing to begin with.
-  const testOfHistory = isKnown(RELEASES[version]) ? test : test.skip;
-  testOfHistory(
-    `a cluster of ${version} rolls to this version, back and forward again under load`,
-    async () => {
-      const released = await start(version, true);
-      await upgradeWithKafka(released, releasedLevel(version));
-      await expectNoRollback(released);
-      await expectRestorable(released, 'ledger');
-      const { nodes } = await released.client.admin.describeCluster();
-      expect(new Set(nodes.map((node) => node.version))).toEqual(new Set([SOFTWARE_VERSION]));
-      expect(released.cluster.failures).toEqual([]);
-    },
-    TEST_MS_MAX,
-  );
+// A clone without history has nothing to begin with.
+const testOfHistory = isKnown(PREVIOUS_COMMIT) ? test : test.skip;
 
-  testOfHistory(
-    `an aged cluster of ${version} keeps every record through the same steps`,
-    async () => {
-      const released = await start(version, false);
-      const { cluster, client } = released;
-      await age(client);
-      expect((await cluster.segments(AGED_TOPICS))?.count).toBeGreaterThan(2000);
-      let restartCount = 0;
-      await upgrade(released, async () => {
-        restartCount += 1;
-        if (restartCount % cluster.nodes.length === 0) await expectAgedRecords(client);
-      });
-      await expectAgedRecords(client);
-      await waitFor('all replicas are complete', WHOLE_MS_MAX, async () => {
-        return (await cluster.segments(AGED_TOPICS))?.lackingCount === 0;
-      });
-      expect(cluster.failures).toEqual([]);
-    },
-    TEST_MS_MAX,
-  );
-}
+// One at a time: a single cluster under these loads keeps a core busy.
+testOfHistory(
+  'a cluster of the previous release rolls to this version, back and forward again under load',
+  async () => {
+    const released = await start(true);
+    await upgradeWithKafka(released, FEATURE_LEVEL_MIN);
+    await expectNoRollback(released);
+    await expectRestorable(released, 'ledger');
+    const { nodes } = await released.client.admin.describeCluster();
+    expect(new Set(nodes.map((node) => node.version))).toEqual(new Set([SOFTWARE_VERSION]));
+    expect(released.cluster.failures).toEqual([]);
+  },
+  TEST_MS_MAX,
+);
+
+testOfHistory(
+  'an aged cluster of the previous release keeps every record through the same steps',
+  async () => {
+    const released = await start(false);
+    const { cluster, client } = released;
+    await age(client);
+    expect((await cluster.segments(AGED_TOPICS))?.count).toBeGreaterThan(2000);
+    let restartCount = 0;
+    await upgrade(released, async () => {
+      restartCount += 1;
+      if (restartCount % cluster.nodes.length === 0) await expectAgedRecords(client);
+    });
+    await expectAgedRecords(client);
+    await waitFor('all replicas are complete', WHOLE_MS_MAX, async () => {
+      return (await cluster.segments(AGED_TOPICS))?.lackingCount === 0;
+    });
+    expect(cluster.failures).toEqual([]);
+  },
+  TEST_MS_MAX,
+);

@@ -15,7 +15,7 @@ const SETUP_MINUTES = 20;
 const CLEANUP_MINUTES_MAX = 2;
 const LOG_LINES_SHOWN = 200;
 /** These change what a suite checks, so only its own command may set them. */
-const TEST_VARIABLES = /^(TEST_(EFFORT|SEED|RELEASE)|FUZZ_COUNT|UPDATE_GOLDEN|E2E_.*)$/;
+const TEST_VARIABLES = /^(TEST_(EFFORT|SEED)|FUZZ_COUNT|UPDATE_GOLDEN|E2E_.*)$/;
 /** How jest, the simulator, TLC's runner and the Kafka suites report a failure as they go. */
 const FAILURE_LINE = /^(FAIL|FAILED|seed \d+( of \w+)? +FAILED) /m;
 

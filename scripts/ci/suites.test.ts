@@ -2,7 +2,6 @@ import fs from 'node:fs';
 import path from 'node:path';
 import { describe, expect, test } from '@jest/globals';
 import { SCENARIOS as CHAOS_SCENARIOS } from '../../e2e/chaos/options.ts';
-import { RELEASES } from '../../e2e/upgrade/released.ts';
 import { SCENARIOS } from '../../node/sim/scenarios.ts';
 import { sourceFiles } from '../sourceFiles.ts';
 import { isSlow } from '../testKinds.ts';
@@ -51,12 +50,6 @@ describe('the gate', () => {
     expect(filesRun(GATE.tests, 'npm test', TEST_FILES)).toEqual(TEST_FILES);
   });
 
-  test('upgrades only from the last release, and verify from one at a time', () => {
-    const others = CONSTANT.filter(({ command }) => !command.includes('TEST_RELEASE='));
-    const files = TEST_FILES.filter((file) => file.startsWith('e2e/upgrade/'));
-    expect(filesRun(others, 'npm test', files)).toEqual([]);
-  });
-
   test('runs the guarantees in full, because they have no short form', () => {
     const files = sourceFiles('.ts').filter((file) => file.startsWith('e2e/guarantees/'));
     expect(files.filter((file) => /testing\/(effort|testInFull)/.test(read(file)))).toEqual([]);
@@ -80,12 +73,11 @@ describe('verify', () => {
     expect(filesRun(strict, command, files)).toEqual(files);
   });
 
-  test('has every Kafka suite, chaos scenario, release, hunt and model', () => {
+  test('has every Kafka suite, chaos scenario, hunt and model', () => {
     const wanted = [
       ...KAFKA_SUITES.map((name) => `e2e:kafka -- ${name}`),
       ...FRAMEWORKS.map((name) => `frameworks --only ${name}\n`),
       ...CHAOS_SCENARIOS.map((name) => `chaos -- --scenario ${name} `),
-      ...Object.keys(RELEASES).map((version) => `TEST_RELEASE=${version} `),
       ...['--bugs', '--focus all'].map((mode) => `sim -- ${mode}`),
       ...['--large', '--mutants', '--traces\n', '--traces --mutants'].map(
         (mode) => `tla -- ${mode}`,

@@ -2,16 +2,12 @@
  * The one table of suites (docs/testing.md). Nothing here depends on the commit or the time.
  * suites.test.ts checks that every test belongs to a suite, and that the gate fits its budget.
  */
-import { predatesOldestPeer } from '../../base/cluster/oldestPeer.ts';
-import { RELEASES } from '../release/releases.ts';
 import { SOURCES, sourceFiles } from '../sourceFiles.ts';
 import { SEED } from './explore.ts';
 import { FRAMEWORKS, UPSTREAM_MINUTES } from './kafkaSuites.ts';
 import type { Framework } from './kafkaSuites.ts';
 import type { Suite } from './suite.ts';
 
-const VERSIONS = Object.keys(RELEASES);
-const LAST_RELEASE = VERSIONS.at(-1) ?? '';
 const SHORT = 'TEST_EFFORT=short npm test --';
 const FULL = 'TEST_EFFORT=full npm test --';
 
@@ -38,7 +34,7 @@ export const CHECK = {
 export const GATE = {
   checks: [...CHECK.checks, INSTALL],
   tests: [
-    row('test', 12, `TEST_RELEASE=${LAST_RELEASE} ${SHORT}`, {
+    row('test', 12, SHORT, {
       tests: '',
       isShort: true,
       strictTests: '^e2e/(guarantees|upgrade)/',
@@ -47,14 +43,6 @@ export const GATE = {
     row('kafka', 3, 'npm run e2e:kafka -- differential --short --seed 1'),
   ],
 };
-
-/** Releases below the floor do not roll, and `killedClusters` opens every release in one run. */
-function upgradeTestsOf(version: string): string {
-  if (version === LAST_RELEASE) return '^e2e/upgrade/';
-  return predatesOldestPeer(version)
-    ? '^e2e/upgrade/(?!(upgrade|secured|killedClusters)[.])'
-    : '^e2e/upgrade/(?!(olderRelease|secured|killedClusters)[.])';
-}
 
 const FRAMEWORK_NEEDS: Partial<Record<Framework, Partial<Suite>>> = {
   'first-programs': { needs: 'go' },
@@ -66,7 +54,6 @@ const KUBERNETES_MINUTES_DEFAULT = 4;
 /** `pod/pod` stands for `e2e/pod/pod.e2e.ts`. */
 export const KUBERNETES_MINUTES: Readonly<Record<string, number>> = {
   'kubernetes/autoscaler': 8,
-  'kubernetes/closing': 9,
   'kubernetes/certificates': 15,
   'kubernetes/company': 8,
   'kubernetes/core': 7,
@@ -131,11 +118,7 @@ export const VERIFY: readonly Suite[] = [
       needs: 'namespaces',
     }),
   ),
-  ...VERSIONS.map((version) =>
-    row(`upgrade/${version}`, 5, `TEST_RELEASE=${version} ${FULL}`, {
-      tests: upgradeTestsOf(version),
-    }),
-  ),
+  row('upgrade', 15, FULL, { tests: '^e2e/upgrade/' }),
   row('full/node', 15, FULL, { tests: '^node/' }),
   row('full/operator', 18, FULL, { tests: '^operator/' }),
   row('full/e2e', 15, FULL, { tests: '^e2e/(?!upgrade/)' }),
