@@ -6,6 +6,8 @@ import net from 'node:net';
 import os from 'node:os';
 import path from 'node:path';
 import { freePorts } from '../base/testing/ports.ts';
+import { connect } from '../client/index.ts';
+import { waitFor } from '../scripts/tools/wait.ts';
 import { resolveConfig } from './config/config.ts';
 import { runNode } from './main.ts';
 import { Shutdown } from './start/shutdown.ts';
@@ -18,13 +20,14 @@ function createFolder() {
   return fs.mkdtempDisposableSync(path.join(os.tmpdir(), 'walrus-main-'));
 }
 
-function start(folder: string, [client, peer, http]: readonly number[]) {
+function start(folder: string, [client, peer, http]: readonly number[], ...flags: string[]) {
   const argv = [
     `--client-port=${client!}`,
     `--peer-port=${peer!}`,
     `--http-port=${http!}`,
     `--data-dir=${folder}/data`,
     `--log-file=${folder}/log`,
+    ...flags,
   ];
   return runNode(resolveConfig({ argv, env: {} }).settings);
 }
@@ -109,4 +112,29 @@ test('a node that is stopped before it has opened its disk leaves it unlocked', 
   const node = await start(folder.path, ports);
   await node.registered;
   await node.stop();
+});
+
+test('a node that has left its cluster keeps only its HTTP port, until it is stopped', async () => {
+  using firstFolder = createFolder();
+  using secondFolder = createFolder();
+  const all = await freePorts(6);
+  const ports = all.slice(3);
+  const first = await start(firstFolder.path, all);
+  await first.registered;
+  const join = `--join=127.0.0.1:${first.ports.peer}`;
+  const second = await start(secondFolder.path, ports, '--node-id=2', join);
+  await second.registered;
+  const client = await connect({ addresses: [first.clientAddress] });
+  await client.admin.decommissionNode(2);
+  await client.close();
+  const isFree = (port: number) =>
+    expectFree([port]).then(
+      () => true,
+      () => false,
+    );
+  await waitFor('the peer port is closed', 120_000, () => isFree(second.ports.peer));
+  expect(await Promise.all(ports.map(isFree))).toEqual([true, true, false]);
+  await second.stop();
+  await expectFree(ports);
+  await first.stop();
 });
