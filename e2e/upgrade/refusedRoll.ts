@@ -8,7 +8,7 @@ import path from 'node:path';
 import { OLDEST_PEER_VERSION } from '../../base/cluster/oldestPeer.ts';
 import { SUPERBLOCK_PATH, decodeSuperblock } from '../../node/storage/identity/superblock.ts';
 import { FRAME_HEADER_BYTES } from '../../protocol/frame.ts';
-import { decodeHello, openPeerFrame } from '../../protocol/peer/envelope.ts';
+import { decodeHello } from '../../protocol/peer/envelope.ts';
 import { waitFor } from '../../scripts/tools/wait.ts';
 import { walrus } from '../cli/walrus.ts';
 import { WHOLE_MS_MAX } from '../launcher/cluster.ts';
@@ -49,7 +49,7 @@ export async function expectRollRefused(
   const { hello, answer } = readJson(TESTDATA, `handshake-${release}.json`) as Handshake;
   const helloFrame = Buffer.from(hello, 'hex');
   // Not always the release: 0.2.0 calls itself 0.1.0.
-  const { softwareVersion } = decodeHello(openPeerFrame(helloFrame.subarray(FRAME_HEADER_BYTES)));
+  const { softwareVersion } = decodeHello(helloFrame.subarray(FRAME_HEADER_BYTES));
   const refusal = new RegExp(
     `works only beside ${RegExp.escape(OLDEST_PEER_VERSION)} or later.* reports ${RegExp.escape(softwareVersion)}.*stop all nodes, copy their data directories`,
   );
