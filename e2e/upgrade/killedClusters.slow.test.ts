@@ -77,7 +77,8 @@ async function expectTransactionsContinue(client: Client): Promise<void> {
 }
 
 async function openAndContinue(release: Release): Promise<void> {
-  const [hasUser, hasBucket] = [isSince(release, '0.2.0'), isSince(release, '0.4.0')];
+  const hasUser = isSince(release, '0.2.0');
+  const hasBucket = isSince(release, '0.4.0');
   const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'walrus-killed-'));
   extractRecorded(`cluster-${release}`, directory);
   const settings = hasBucket ? ['--object-store', path.join(directory, 'bucket')] : [];

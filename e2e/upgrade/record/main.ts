@@ -12,7 +12,8 @@ import { recordKilledCluster } from './killedCluster.ts';
 import { recordStore } from './store.ts';
 import { recordSurvivor } from './survivor.ts';
 
-const [folder, command] = [await installPrevious(), await previousCommand('node')];
+const folder = await installPrevious();
+const command = await previousCommand('node');
 const recorders = [
   recordKilledCluster,
   recordHandshake,
