@@ -13,7 +13,7 @@ import { removeDefinition } from '../kube/definition.ts';
 import { ROOT } from '../kube/root.ts';
 import { RELEASES, isKnown, unpack } from '../upgrade/released.ts';
 import { loadReleasedImage } from './releasedImage.ts';
-import { TestedCluster, WHOLE } from './testedCluster.ts';
+import { OPEN, TestedCluster, WHOLE } from './testedCluster.ts';
 
 const DEFINITIONS = path.join(ROOT, 'helm', 'walrus', 'crds');
 const MOVE_RATE = '21MiB';
@@ -58,6 +58,11 @@ async function expectUserKept(before: SecretData): Promise<void> {
   await sea.kubectl(['wait', 'wuser/shop', '--for=condition=Ready', '--timeout=60s']);
 }
 
+function clusterValues(fields: object): string[] {
+  const spec = { ...sea.smallSpec, image: undefined, drainTimeout: '10s', ...fields };
+  return ['--set-json', `cluster=${JSON.stringify({ enabled: true, name: sea.name, spec })}`];
+}
+
 const commit = RELEASES[OLDEST_PEER_VERSION];
 // A clone without history has nothing to begin with.
 const testOfHistory = isKnown(commit) ? test : test.skip;
@@ -69,10 +74,12 @@ testOfHistory(
     unpack(commit, folder, ['helm']);
     const image = await loadReleasedImage(sea.kube, commit);
     await removeDefinition(sea.kube); // that of today, which another suite may have left
-    const spec = { ...sea.smallSpec, image: undefined, security: undefined, drainTimeout: '10s' };
-    const cluster = JSON.stringify({ enabled: true, name: sea.name, spec });
-    const chart = path.join(folder, 'helm', 'walrus');
-    await sea.helmInstall(['--set-json', `cluster=${cluster}`], { chart, image });
+    const earlier = { chart: path.join(folder, 'helm', 'walrus'), image };
+    await sea.helmInstall(clusterValues(OPEN), earlier);
+    await sea.ready();
+    // As a cluster that this release has inherited: open, although its manifest does not say so.
+    await sea.kubectl(['annotate', '--overwrite', 'wc/sea', 'walrus.io/client-port-default=Open']);
+    await sea.helmInstall(clusterValues({ security: undefined }), earlier);
     await sea.ready();
 
     const secret = await declareUser();
@@ -85,6 +92,12 @@ testOfHistory(
       await sea.kube.kubectl(apply);
       await sea.helmInstall(['--reset-then-reuse-values']);
       await sea.replaced(before);
+      await sea.becomes('Ready', 'ConfigurationInvalid');
+      expect(await sea.reason('ConfigurationValid')).toBe('AccessModeMissing');
+      expect(JSON.stringify(await sea.pod(1))).toContain(image);
+      const held = await sea.uids();
+      await sea.helmInstall(clusterValues(OPEN));
+      await sea.replaced(held);
       await sea.becomes('PortsClosed', 'ClientPortOpen');
       await sea.ready();
       const finalized = await sea.walrusInPod(['cluster', 'upgrade', '--finalize', '--json']);
