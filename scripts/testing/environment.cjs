@@ -1,8 +1,10 @@
 const { readFileSync } = require('node:fs');
+const os = require('node:os');
 const path = require('node:path');
 const timers = require('node:timers/promises');
 const vm = require('node:vm');
 const { TestEnvironment } = require('jest-environment-node');
+const { usesRealTime } = require('../testKinds.ts');
 
 const { createContext, compileFunction } = vm;
 
@@ -116,9 +118,20 @@ function mayShare({ globalConfig, projectConfig }, name) {
   return new RegExp(sharing.testFiles).test(name) && !REPLACES_MODULES.test(source);
 }
 
+/** A third of the usual share of a busy CPU. */
+const COMPUTING_NICENESS = 5;
+
+/** Keeps a worker that only computes from starving the real clusters of the other lane. */
+function yieldToRealTime(name) {
+  const isWorker = process.send !== undefined;
+  if (isWorker && !usesRealTime(name) && os.getPriority() < COMPUTING_NICENESS)
+    os.setPriority(COMPUTING_NICENESS);
+}
+
 /** Jest calls this with `new`, for each file. */
 module.exports = function Environment(config, context) {
   const name = path.relative(config.projectConfig.rootDir, context.testPath);
+  yieldToRealTime(name);
   const isShared = mayShare(config, name);
   const sandbox = (isShared ? idleSandbox : undefined) ?? new Sandbox(config, context, isShared);
   if (isShared) idleSandbox = undefined;
