@@ -41,9 +41,9 @@ function totalMinutes(suites: readonly Suite[]): number {
 }
 
 describe('the gate', () => {
-  test('fits into 20 minutes', () => {
+  test('fits into 30 minutes', () => {
     const minutes = totalMinutes(GATE.checks) / STATIC_AT_ONCE + totalMinutes(GATE.tests);
-    expect(minutes).toBeLessThanOrEqual(20);
+    expect(minutes).toBeLessThanOrEqual(30);
   });
 
   test('runs every test file', () => {

@@ -34,7 +34,7 @@ export const CHECK = {
 export const GATE = {
   checks: [...CHECK.checks, INSTALL],
   tests: [
-    row('test', 12, SHORT, {
+    row('test', 20, SHORT, {
       tests: '',
       isShort: true,
       strictTests: '^e2e/(guarantees|upgrade)/',
