@@ -197,7 +197,7 @@ export class UserKeeper {
     return password;
   }
 
-  /** Setting a password clears its origin, so one that a person has set never counts as generated. */
+  /** Setting a password clears its origin, so one that a person set never counts as generated. */
   async #recordOrigin(
     visit: Visit,
     user: WalrusUser,
