@@ -1,25 +1,13 @@
 /** Who may use the client port of a running cluster, and the note of that on its storage. */
 import type { AccessMode, TlsMode } from './security.ts';
 import { GROUP } from './walrusCluster.ts';
+import type { ClientPort } from './walrusCluster.ts';
 
 /**
  * On the claims and volumes of a cluster whose client port is not closed, such as
  * `Disabled,Optional,false`. They outlive the pods, which otherwise show the settings.
  */
 export const CLIENT_PORT_ANNOTATION = `${GROUP}/client-port`;
-
-export interface ClientPort {
-  readonly accessControl: AccessMode;
-  readonly tls: TlsMode;
-  readonly isAuthenticationRequired: boolean;
-}
-
-/** What exists of a cluster that is not new. */
-export interface Running {
-  readonly port: ClientPort;
-  /** Absent if only its volume claims are left. */
-  readonly image?: string | undefined;
-}
 
 const ACCESS_MODES: readonly AccessMode[] = ['Disabled', 'Log', 'Enforced'];
 const TLS_MODES: readonly TlsMode[] = ['Disabled', 'Optional', 'Required'];

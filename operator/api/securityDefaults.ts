@@ -3,8 +3,7 @@
  * every port. But they never close the client port of a running cluster, whose applications would
  * be locked out: it keeps its settings and its image until the spec says what it should be.
  */
-import type { ClientPort, Running } from './clientPort.ts';
-import type { WalrusCluster, WalrusClusterSpec } from './walrusCluster.ts';
+import type { ClientPort, Running, WalrusCluster, WalrusClusterSpec } from './walrusCluster.ts';
 
 type Security = NonNullable<WalrusClusterSpec['security']>;
 

@@ -2,7 +2,6 @@
  * A WalrusCluster as it is read from the API server: the types follow from the schema (schema.ts).
  */
 import type { Static } from '@sinclair/typebox';
-import type { Running } from './clientPort.ts';
 import type { spec } from './schemas/schema.ts';
 import type { status } from './schemas/statusSchema.ts';
 
@@ -46,6 +45,22 @@ export const REPLACED_VOLUME_ANNOTATION = `${GROUP}/replaced-volume`;
 export const APPLIED_ANNOTATION = `${GROUP}/applied`;
 /** On a StatefulSet, while one of its pods is replaced for a change: the pod's UID. */
 export const REPLACING_ANNOTATION = `${GROUP}/replacing`;
+
+type Security = Required<NonNullable<WalrusClusterSpec['security']>>;
+
+/** Who may use the client port. */
+export interface ClientPort {
+  readonly accessControl: Security['accessControl'];
+  readonly tls: NonNullable<Security['tls']['clients']>;
+  readonly isAuthenticationRequired: boolean;
+}
+
+/** What exists of a cluster that is not new. */
+export interface Running {
+  readonly port: ClientPort;
+  /** Absent if only its volume claims are left. */
+  readonly image?: string | undefined;
+}
 
 export interface WalrusCluster {
   readonly apiVersion: typeof API_VERSION;

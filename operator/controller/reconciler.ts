@@ -191,6 +191,8 @@ export class Reconciler {
     const observed = { ...seen, volumeRetention: await this.#volumes.keep(seen) };
     const kept = await this.#options.security.keep(observed);
     if (kept === null) return null;
+    // Pods that got their ACLs before their TLS would look like those of a half-open cluster.
+    if (kept.hasNewCertificate === true) return POLL_MS;
     const refusals = [...ofVolumes, ...kept.refusals];
     return await this.#reconcileCluster(observed, unstaged, { ...kept, refusals });
   }

@@ -48,6 +48,8 @@ export interface Kept {
   readonly refusals: readonly Finding[];
   /** Something has changed, so that the next pass should follow soon. */
   readonly hasChanged: boolean;
+  /** A running cluster has just got its first certificate, which this pass has not observed. */
+  readonly hasNewCertificate?: boolean;
 }
 
 export interface SecurityKeeperOptions {
@@ -91,7 +93,10 @@ export class SecurityKeeper {
     const isTold = await this.#keepUser(observed);
     const hasChanged = refused.length === 0 && (orders.length > 0 || !isTold);
     const remarks = [...problems, ...(await this.#metricsToken.keep(observed))];
-    return { remarks, refusals: [], hasChanged };
+    const isMissing = security.issued?.isWanted === true && security.certificate === null;
+    const isFirst = isMissing && observed.statefulSet !== null;
+    const isIssued = refused.length === 0 && orders.some(({ type }) => type === 'Certificate');
+    return { remarks, refusals: [], hasChanged, hasNewCertificate: isFirst && isIssued };
   }
 
   /** @returns what the API server refuses. */

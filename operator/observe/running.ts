@@ -1,7 +1,6 @@
 /** Reads from the watches how a cluster runs now, whatever its spec says. */
 import { CLIENT_PORT_ANNOTATION, parsePortNote, strictestPort } from '../api/clientPort.ts';
-import type { ClientPort, Running } from '../api/clientPort.ts';
-import type { WalrusCluster } from '../api/walrusCluster.ts';
+import type { ClientPort, Running, WalrusCluster } from '../api/walrusCluster.ts';
 import { FIRST_ORDINAL, claimName, namesOf, podName } from '../desired/names.ts';
 import { accessOfPod, imageOfPod, tlsOfPod } from '../desired/security.ts';
 import type { Stored } from '../kube/listWatch.ts';

@@ -1,5 +1,6 @@
 /** Whole operators, and what deletions in Kubernetes do to the volumes of a cluster (ADR 0723). */
 import { describe, expect, test } from '@jest/globals';
+import { effort } from '../../base/testing/effort.ts';
 import { CLUSTER_ID_ANNOTATION, KIND } from '../api/walrusCluster.ts';
 import { accessOfPod } from '../desired/security.ts';
 import { KINDS } from '../kube/paths.ts';
@@ -103,7 +104,7 @@ describe('after its namespace is deleted, a cluster', () => {
     expect(world.actions.filter((action) => action === 'Bootstrap')).toHaveLength(1);
   });
 
-  test.each([1, 2, 3, 4, 5, 6, 7, 8, 9, 10])(
+  test.each(effort([3, 4], [1, 2, 3, 4, 5, 6, 7, 8, 9, 10]))(
     'resumes although the operator dies at write %i',
     async (index) => {
       const world = await VolumeWorld.create();
