@@ -69,7 +69,8 @@ type ClientSettings = Required<
 
 type GivenCredentials = {
   readonly [Name in 'user' | 'password' | 'token' | 'tls' | 'allowPlaintextCredentials']?:
-    ClientOptions[Name] | undefined;
+    | ClientOptions[Name]
+    | undefined;
 };
 
 const DEFAULTS = {

@@ -85,7 +85,8 @@ export interface FactSources {
   readonly status: ClusterStatus | null;
   /** What a client port tells, for when there is no status. */
   readonly fallback?:
-    { readonly leaderId: number | null; readonly nodes: readonly KnownNode[] } | undefined;
+    | { readonly leaderId: number | null; readonly nodes: readonly KnownNode[] }
+    | undefined;
   readonly records: RecordSources;
   probe(node: KnownNode): Promise<Probe>;
   readonly upgrade: UpgradeStatus | null;

@@ -239,7 +239,14 @@ export function computeBatchCrc(bytes: Uint8Array, at: number, sizeBytes: number
  * a partial read. Every other kind is damage, or a mistake of the producer.
  */
 export type BatchProblemKind =
-  'INCOMPLETE' | 'LENGTH' | 'MAGIC' | 'COUNT' | 'FIELD' | 'CRC' | 'RECORDS' | 'TIMESTAMP';
+  | 'INCOMPLETE'
+  | 'LENGTH'
+  | 'MAGIC'
+  | 'COUNT'
+  | 'FIELD'
+  | 'CRC'
+  | 'RECORDS'
+  | 'TIMESTAMP';
 
 export interface BatchProblem {
   readonly kind: BatchProblemKind;

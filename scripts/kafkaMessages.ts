@@ -251,7 +251,7 @@ try {
   for (const name of APIS) writeFileSync(`${FOLDER}/${variableOf(name)}.ts`, declare(folder, name));
   writeFileSync(`${FOLDER}/index.ts`, list());
   writeFileSync(BYTES_FILE, run('java', ['-cp', jar, 'scripts/KafkaBytes.java', ...APIS]));
-  run('prettier', ['--write', '--log-level', 'warn', FOLDER]);
+  run('oxfmt', [FOLDER]);
 } finally {
   rmSync(folder, { recursive: true });
 }

@@ -9,7 +9,8 @@ export interface SchemaText {
 
 /** A stored schema, or the text of one that a check treats as stored. */
 export type PackedReference = { readonly name: string } & (
-  { readonly packed: Uint8Array } | { readonly text: string }
+  | { readonly packed: Uint8Array }
+  | { readonly text: string }
 );
 
 export interface PackedSchema {

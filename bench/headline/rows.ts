@@ -5,7 +5,14 @@ export interface Row {
   readonly title: string;
   /** A command of HeadlineDriver.java. `failover` kills a node, and times a `touch`. */
   readonly load:
-    'write' | 'fixed' | 'steady' | 'read' | 'tail' | 'commit' | 'transact' | 'failover';
+    | 'write'
+    | 'fixed'
+    | 'steady'
+    | 'read'
+    | 'tail'
+    | 'commit'
+    | 'transact'
+    | 'failover';
   readonly partitions: number;
   /** The command's rate, or its number of consumers or of records per transaction or batch. */
   readonly amount?: number;

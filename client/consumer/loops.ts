@@ -76,7 +76,9 @@ interface RecordSource<Value, Key> {
   readonly hand: Hand;
   /** Returns the next record of the batch; null at its end, or if the rest is not wanted now. */
   readonly pull: () =>
-    ConsumedRecord<Value, Key> | Promise<ConsumedRecord<Value, Key> | null> | null;
+    | ConsumedRecord<Value, Key>
+    | Promise<ConsumedRecord<Value, Key> | null>
+    | null;
 }
 
 export class Loops {

@@ -20,7 +20,8 @@ export async function finishRedirect(): Promise<void> {
   const query = new URLSearchParams(location.search);
   if (!query.has('state')) return;
   const attempt = JSON.parse(sessionStorage.getItem(KEY) ?? 'null') as
-    (Attempt & { hash: string }) | null;
+    | (Attempt & { hash: string })
+    | null;
   sessionStorage.removeItem(KEY);
   history.replaceState(null, '', CONSOLE_URL + (attempt?.hash ?? ''));
   dispatchEvent(new Event('hashchange'));

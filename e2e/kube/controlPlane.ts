@@ -15,7 +15,11 @@ const SCHEDULER_PORT = 10259;
 const NODE_MONITOR_GRACE = '8s';
 
 export type ControlPlaneProgram =
-  'etcd' | 'kube-apiserver' | 'kube-controller-manager' | 'kube-scheduler' | 'coredns';
+  | 'etcd'
+  | 'kube-apiserver'
+  | 'kube-controller-manager'
+  | 'kube-scheduler'
+  | 'coredns';
 
 export function apiUrl(spec: ClusterSpec): string {
   return `https://${addressesIn(spec).controlPlane}:${API_PORT}`;

@@ -316,7 +316,8 @@ export class TestedCluster {
   async nodeBecomes(node: string, ready: 'True' | 'Unknown'): Promise<void> {
     await waitFor(`${node} is ${ready}`, READY_MS_MAX, async () => {
       const found = (await this.asked(() => this.kube.poll(`/api/v1/nodes/${node}`))) as
-        Pick<Pod, 'status'> | undefined;
+        | Pick<Pod, 'status'>
+        | undefined;
       const { conditions = [] } = found?.status ?? {};
       return conditions.find(({ type }) => type === 'Ready')?.status === ready;
     });

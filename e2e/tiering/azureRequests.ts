@@ -288,8 +288,7 @@ export class AzureRequests {
           uploads.push(body.length === MIB && request.headers['content-md5'] === md5);
           if (uploads.length === 1) reject(response, 503, 'ServerBusy');
           else response.writeHead(201).end();
-        } else if ((getCount += 1) === 1)
-          this.#clock.advance(70_000); // a dead connection
+        } else if ((getCount += 1) === 1) this.#clock.advance(70_000); // a dead connection
         else reject(response, 404, 'BlobNotFound');
       });
     await this.#mocked(busy, async (store) => {

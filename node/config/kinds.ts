@@ -5,7 +5,8 @@ import type { Unit } from '../../base/text/quantity.ts';
 
 /** The result of reading a value. */
 export type Parsed<T> =
-  { readonly ok: true; readonly value: T } | { readonly ok: false; readonly problem: string };
+  | { readonly ok: true; readonly value: T }
+  | { readonly ok: false; readonly problem: string };
 
 export interface Setting<T> {
   readonly default: T;

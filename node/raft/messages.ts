@@ -125,4 +125,6 @@ export type Message =
 
 /** A message from the core, with ranges in place of the bytes. */
 export type OutgoingMessage =
-  Exclude<Message, AppendEntries | InstallSnapshot> | AppendEntriesRange | InstallSnapshotRange;
+  | Exclude<Message, AppendEntries | InstallSnapshot>
+  | AppendEntriesRange
+  | InstallSnapshotRange;

@@ -25,7 +25,11 @@ import { Service } from './service.ts';
 
 /** Why one offset was not committed; null if it was. */
 export type OffsetFailure =
-  WalrusError | GroupProblem | 'OFFSET_INVALID' | 'METADATA_TOO_LARGE' | null;
+  | WalrusError
+  | GroupProblem
+  | 'OFFSET_INVALID'
+  | 'METADATA_TOO_LARGE'
+  | null;
 
 /** What Read on one group allows in the classic protocol, where a client assigns partitions. */
 export interface ClassicMembership {

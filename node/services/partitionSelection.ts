@@ -5,7 +5,8 @@ import type { PartitionName } from '../log/router.ts';
 
 /** null selects all partitions. */
 export type PartitionSelection =
-  readonly { readonly topic: string; readonly partitions: readonly number[] }[] | null;
+  | readonly { readonly topic: string; readonly partitions: readonly number[] }[]
+  | null;
 
 export interface SelectedPartition extends PartitionName {
   /** undefined if the partition does not exist. */

@@ -76,7 +76,8 @@ export interface ShareProgress extends ShareName {
   readonly pending: PendingPages;
   /** How many records have ever failed, and those that can be redriven, the oldest first. */
   readonly failures?:
-    { readonly count: number; readonly kept: readonly FailedRecord[] } | undefined;
+    | { readonly count: number; readonly kept: readonly FailedRecord[] }
+    | undefined;
   /** The older failed records that can be redriven. Their reasons are not kept. */
   readonly failedRanges?: readonly OffsetRange[] | undefined;
   readonly waiting?: WaitingJobs | undefined;

@@ -32,7 +32,8 @@ export interface DiskIdentity {
 }
 
 export type DiskHealth =
-  { readonly state: 'HEALTHY' } | { readonly state: 'READ_ONLY'; readonly error: WalrusError };
+  | { readonly state: 'HEALTHY' }
+  | { readonly state: 'READ_ONLY'; readonly error: WalrusError };
 
 /**
  * The identity of a writer: the segment's leader (epoch 0), or a recovery that has fenced with this

@@ -6,7 +6,13 @@ import type { StoreProblem } from '../../base/system/objectStore.ts';
  * `Uploads` and `Downloads`: those of other objects. `Restored`: reads of an ancestor's store.
  */
 export type FailureScope =
-  'Own' | 'Writes' | 'Uploads' | 'Downloads' | 'Listings' | 'Deletions' | 'Restored';
+  | 'Own'
+  | 'Writes'
+  | 'Uploads'
+  | 'Downloads'
+  | 'Listings'
+  | 'Deletions'
+  | 'Restored';
 
 /** Why a node cannot use a store. */
 export interface StoreFailure {

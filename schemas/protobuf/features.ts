@@ -14,7 +14,11 @@ import type { FeatureSet } from '@bufbuild/protobuf/wkt';
 import type { Declaration, Definition, EnumType, Field } from './symbols.ts';
 
 type Feature =
-  'fieldPresence' | 'enumType' | 'repeatedFieldEncoding' | 'messageEncoding' | 'jsonFormat';
+  | 'fieldPresence'
+  | 'enumType'
+  | 'repeatedFieldEncoding'
+  | 'messageEncoding'
+  | 'jsonFormat';
 
 /** Returns the innermost setting, or undefined if the edition's default applies. */
 export function findFeature<Name extends Feature>(

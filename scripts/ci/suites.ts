@@ -17,7 +17,7 @@ const SIMULATION = row('sim', 1, 'npm run sim -- --seed 1 --count 20 --jobs 2');
 /** `npm run check`. The longest static check comes first, so that the others run beside it. */
 export const CHECK = {
   checks: [
-    row('format', 2, 'prettier --check --log-level warn .'),
+    row('format', 0.2, 'oxfmt --check'),
     row('lint/eslint', 1, 'eslint --max-warnings 0 .'),
     row('lint/oxlint', 1, 'oxlint --deny-warnings'),
     row('types', 1, 'tsc -p tsconfig.json'),

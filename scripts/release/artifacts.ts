@@ -10,7 +10,15 @@ export interface Release {
 }
 
 type Artifact =
-  'tarball' | 'client' | 'embedded' | 'image' | 'chart' | 'crds' | 'manifest' | 'alerts' | 'sbom';
+  | 'tarball'
+  | 'client'
+  | 'embedded'
+  | 'image'
+  | 'chart'
+  | 'crds'
+  | 'manifest'
+  | 'alerts'
+  | 'sbom';
 
 /** In the format of `sha256sum`. */
 export const CHECKSUMS = 'SHA256SUMS';

@@ -3,7 +3,11 @@ import type { SourceChange } from '../../base/testing/plant.ts';
 
 /** In TLA+, an array is a sequence and an object is a record. */
 export type Value =
-  string | number | boolean | readonly Value[] | { readonly [field: string]: Value };
+  | string
+  | number
+  | boolean
+  | readonly Value[]
+  | { readonly [field: string]: Value };
 
 /** An action of the specification, with its arguments and the values that the code produced. */
 export interface Step {

@@ -15,7 +15,13 @@ export type SideName = (typeof RUNNABLE_SIDES)[number];
  * `uncommitted`. `stalled`: no new record gets through some partition.
  */
 export type Symptom =
-  'lost' | 'duplicated' | 'failed' | 'crashed' | 'stalled' | 'uncommitted' | 'skipped';
+  | 'lost'
+  | 'duplicated'
+  | 'failed'
+  | 'crashed'
+  | 'stalled'
+  | 'uncommitted'
+  | 'skipped';
 export type Symptoms = Readonly<Partial<Record<Step, readonly Symptom[]>>>;
 export type Results = Readonly<Record<(typeof SIDES)[number], Readonly<Record<string, Symptoms>>>>;
 

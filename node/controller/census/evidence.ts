@@ -7,7 +7,11 @@ export type DiskCondition = 'Reported' | 'Unreported' | 'Down' | 'Lost';
 
 /** The state of a listed replica. One that is `Trailing` has lacked the sealed end for a moment. */
 export type Holding =
-  'Complete' | 'Trailing' | 'Behind' | 'Damaged' | Exclude<DiskCondition, 'Reported'>;
+  | 'Complete'
+  | 'Trailing'
+  | 'Behind'
+  | 'Damaged'
+  | Exclude<DiskCondition, 'Reported'>;
 
 export interface DiskEvidence {
   readonly condition: DiskCondition;

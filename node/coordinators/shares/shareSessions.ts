@@ -24,7 +24,9 @@ export interface SessionClaim {
 }
 
 export type SessionProblem =
-  'SHARE_SESSION_NOT_FOUND' | 'INVALID_SHARE_SESSION_EPOCH' | 'SHARE_SESSION_LIMIT_REACHED';
+  | 'SHARE_SESSION_NOT_FOUND'
+  | 'INVALID_SHARE_SESSION_EPOCH'
+  | 'SHARE_SESSION_LIMIT_REACHED';
 
 export interface ShareSession {
   readonly lockId: string;

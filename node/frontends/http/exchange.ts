@@ -40,7 +40,8 @@ export interface HttpApiOptions {
   readonly connectionCountMax: number;
   /** Looks a schema up by its id; null without a registry. */
   readonly schemaOf:
-    ((id: number, authorize: AuthorizeSubjects | null) => Promise<RegisteredSchema>) | null;
+    | ((id: number, authorize: AuthorizeSubjects | null) => Promise<RegisteredSchema>)
+    | null;
   /** Finds a subject's latest schema in that registry; null if it has none. */
   readonly latestSchemaIdOf?: (subject: string) => Promise<number | null>;
   readonly signInIssuers?: readonly SignInIssuer[];

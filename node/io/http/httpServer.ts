@@ -83,8 +83,7 @@ function application({
   app.use((error: unknown, request: Request, response: Response, next: NextFunction) => {
     const { path } = request;
     logger.log('error', 'A request on the http port failed', { path, reason: messageOf(error) });
-    if (response.headersSent)
-      next(error); // closes the connection
+    if (response.headersSent) next(error); // closes the connection
     else response.status(statusOf(error)).json({ status: 'error', message: messageOf(error) });
   });
   return app;

@@ -173,8 +173,7 @@ export class TcpStream implements ByteStream {
 
   write(bytes: Uint8Array, onReleased?: () => void): void {
     if (this.#state !== 'open' || bytes.length === 0) return;
-    if (this.#partBytes === 0)
-      this.#parts = [bytes]; // a push would reserve room for many
+    if (this.#partBytes === 0) this.#parts = [bytes]; // a push would reserve room for many
     else this.#parts.push(bytes);
     this.#partBytes += bytes.length;
     if (onReleased !== undefined) (this.#onReleased ??= []).push(onReleased);

@@ -18,7 +18,8 @@ export interface WorkerCall {
 }
 
 export type WorkerReply =
-  { readonly value: unknown } | { readonly code: ErrorCode; readonly message: string };
+  | { readonly value: unknown }
+  | { readonly code: ErrorCode; readonly message: string };
 
 interface Waiter {
   resolve(value: unknown): void;

@@ -168,8 +168,7 @@ class Model {
   step(): void {
     const server = pick(this.#random, this.#servers);
     const fate = this.#random.uint32() % 20;
-    if (fate < 2)
-      this.start(server, server.disk); // damaged or not: a supervisor starts it again
+    if (fate < 2) this.start(server, server.disk); // damaged or not: a supervisor starts it again
     else if (fate === 2) server.image ??= server.disk;
     else if (fate === 3) this.#rollBack(server);
     else if (this.#messages.length > 0) this.#deliver(pick(this.#random, this.#messages));

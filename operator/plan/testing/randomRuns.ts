@@ -45,7 +45,12 @@ type Happening =
   | { readonly type: (typeof SIMPLE)[number] }
   | {
       readonly type:
-        'losePod' | 'deletePod' | 'restartContainer' | 'loseHost' | 'findHost' | 'loseNode';
+        | 'losePod'
+        | 'deletePod'
+        | 'restartContainer'
+        | 'loseHost'
+        | 'findHost'
+        | 'loseNode';
       readonly ordinal: number;
     }
   | { readonly type: 'image'; readonly image: string }

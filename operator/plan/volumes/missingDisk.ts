@@ -19,7 +19,12 @@ export interface Absence {
    * Unwritable: it is empty, and the node may not write to it. Stale: it holds a disk that is lost.
    */
   readonly state:
-    VolumeView['state'] | 'Empty' | 'PathGone' | 'Unmountable' | 'Unwritable' | 'Stale';
+    | VolumeView['state']
+    | 'Empty'
+    | 'PathGone'
+    | 'Unmountable'
+    | 'Unwritable'
+    | 'Stale';
   readonly volumeName: string;
   readonly host: string | null;
 }
