@@ -31,6 +31,7 @@ import { checkBudgetClosed, deleteClaim } from './diskReplacement.ts';
 import type { Preconditions, ReplacementTools } from './diskReplacement.ts';
 import { stopPods } from './hostStop.ts';
 import type { RecordStep } from './irreversible.ts';
+import { checkNoKeptDisk } from './keptVolumes.ts';
 import { checkReturn } from './stranding.ts';
 import { checkUnused } from './unusedClaim.ts';
 import { checkClass, checkCopies } from './volumeReplacement.ts';
@@ -162,6 +163,7 @@ export class Applier {
     switch (action.type) {
       case 'Bootstrap': {
         const { ordinal, clusterId, diskId } = action;
+        await checkNoKeptDisk(this.api, observed);
         await this.#options.admin.bootstrap(hostOf(observed, ordinal), { clusterId, diskId });
         this.#log(cluster, 'the cluster has started', { ordinal, clusterId, diskId });
         break;

@@ -16,9 +16,12 @@ import { MERGE, isKubeError } from '../kube/api.ts';
 import type { Json, KubeApi } from '../kube/api.ts';
 import type { Stored } from '../kube/listWatch.ts';
 import { collectionPath, kindOf, objectPath } from '../kube/paths.ts';
+import { AdminRefusal } from '../observe/adminClient.ts';
+import { listKeptVolumes } from '../observe/keptVolumes.ts';
 import type { StoredVolume } from '../observe/keptVolumes.ts';
-import type { KeptVolume } from '../observe/types.ts';
+import type { KeptVolume, Observed } from '../observe/types.ts';
 import { volumePath } from '../observe/volumes.ts';
+import { resumable } from '../plan/volumes/keptVolumes.ts';
 import type { VolumeNote } from '../plan/volumes/keptVolumes.ts';
 
 type Requests = Pick<KubeApi, 'request'>;
@@ -80,6 +83,16 @@ export async function freeVolume(api: Requests, name: string): Promise<void> {
     metadata: { labels: { ...labels, ...(isErased && { [RETAINED_LABEL]: null }) }, annotations },
     spec: isErased ? { persistentVolumeReclaimPolicy: former } : {},
   });
+}
+
+/** The last check before a cluster starts empty. @throws {AdminRefusal}, {KubeError} */
+export async function checkNoKeptDisk(api: Requests, observed: Observed): Promise<void> {
+  const [volume] = resumable(observed, (await listKeptVolumes(api, observed.cluster)) ?? []);
+  if (volume === undefined) return;
+  throw new AdminRefusal(
+    'HasVolumes',
+    `the volume ${volume.name} holds a disk of a cluster with this id. See "Resume from the volumes" in docs/kubernetes-runbook.md`,
+  );
 }
 
 /** Lets the volume's node have it back if that finds no other (retainedVolumes.ts). */

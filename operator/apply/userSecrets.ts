@@ -190,9 +190,12 @@ function isRestored({ spec, status }: WalrusCluster): boolean {
   return (spec.restore ?? status?.restoredFrom) !== undefined;
 }
 
-/** A backup may be older than a Secret, so what the original was given counts for nothing. */
+/**
+ * A WalrusUser outlives a cluster that is restored or resumes from other volumes, and what one
+ * cluster was given says nothing about another.
+ */
 function versionIn(cluster: WalrusCluster, version: string): string {
-  return isRestored(cluster) ? `${idOf(cluster)}/${version}` : version;
+  return `${idOf(cluster)}/${version}`;
 }
 
 function givenPassword(

@@ -59,6 +59,7 @@ const RESYNC_SHARE_MIN = 0.8;
 /** For problems that somebody has to fix, such as a hook, permissions or a second budget. */
 const LASTING: ReadonlySet<string> = new Set([
   'Refused',
+  'HasVolumes',
   'LastCopies',
   'NoSuchClass',
   'WouldBeStranded',

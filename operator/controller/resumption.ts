@@ -3,7 +3,7 @@ import type { Applier } from '../apply/applier.ts';
 import type { EventRecorder } from '../apply/events.ts';
 import { bindVolume, createClaim, readClaim } from '../apply/keptVolumes.ts';
 import { claimName } from '../desired/names.ts';
-import { isKubeError, isRefusal } from '../kube/api.ts';
+import { isRefusal } from '../kube/api.ts';
 import { listKeptVolumes } from '../observe/keptVolumes.ts';
 import type { KeptVolume, Observed } from '../observe/types.ts';
 import { refusal } from '../plan/children.ts';
@@ -13,6 +13,7 @@ import {
   mayResume,
   resumable,
   whyAmbiguous,
+  whyTaken,
 } from '../plan/volumes/keptVolumes.ts';
 
 interface ResumptionTools {
@@ -32,15 +33,12 @@ export async function resumeVolumes(
 ): Promise<readonly Finding[] | null> {
   if (!mayResume(observed)) return [];
   const { cluster } = observed;
-  const all = await listKeptVolumes(tools.applier.api, cluster).catch((error: unknown) => {
-    // An operator that may not see volumes has kept none.
-    if (isKubeError(error, 403)) return [];
-    throw error;
-  });
+  const all = (await listKeptVolumes(tools.applier.api, cluster)) ?? [];
   const event = earlierVolumesEvent(observed, all);
   if (event !== null) await tools.events.record(cluster, event);
   const volumes = resumable(observed, all);
-  const message = whyAmbiguous(volumes);
+  const taken = volumes.flatMap((volume) => whyTaken(observed, volume) ?? []);
+  const message = whyAmbiguous(volumes) ?? taken[0] ?? null;
   if (message !== null) return [{ type: 'ConfigurationValid', reason: 'ForeignObject', message }];
   let isDone = true;
   for (const volume of volumes) {

@@ -289,8 +289,10 @@ export class UserKeeper {
       version: user.status?.passwordVersion ?? '',
       key: appliedKeyOf(user),
     };
-    if (![password.version, password.earlierVersion].includes(version)) return false;
-    if (key !== UNKNOWN_KEY) return key === password.key;
+    const versions = [password.version, password.earlierVersion];
+    if (versions.includes(version) && key !== UNKNOWN_KEY) return key === password.key;
+    // A stored status may lack the key, or the cluster's id before the version.
+    if (!versions.some((each) => each === version || each?.endsWith(`/${version}`))) return false;
     return await visit.canAuthenticate(userNameOf(user), password.password);
   }
 

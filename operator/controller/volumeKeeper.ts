@@ -89,10 +89,7 @@ export class VolumeKeeper {
     try {
       await this.#noteClaims(observed);
       if (denial !== undefined) return denial;
-      const volumes = await listKeptVolumes(api, cluster).catch((error: unknown) => {
-        if (isKubeError(error, 403)) return null;
-        throw error;
-      });
+      const volumes = await listKeptVolumes(api, cluster);
       if (volumes === null)
         return {
           retention: ['Unknown', 'Forbidden', FORBIDDEN],

@@ -10,7 +10,8 @@ import {
 import { RETAINED_LABEL } from '../api/retainedVolume.ts';
 import type { WalrusCluster } from '../api/walrusCluster.ts';
 import { CLUSTER_LABEL, claimName } from '../desired/names.ts';
-import type { Json, KubeApi } from '../kube/api.ts';
+import { isKubeError } from '../kube/api.ts';
+import type { KubeApi } from '../kube/api.ts';
 import { collectionPath, kindOf } from '../kube/paths.ts';
 import type { KeptVolume } from './types.ts';
 
@@ -39,17 +40,22 @@ export interface StoredVolume {
 /**
  * Anybody who may create a WalrusCluster can name any cluster id. So a volume counts only if
  * Kubernetes itself says that it was bound to this claim in this namespace.
+ * @returns null if the operator may not see volumes, and so has kept none.
  * @throws {KubeError}
  */
 export async function listKeptVolumes(
   api: Pick<KubeApi, 'request'>,
   cluster: WalrusCluster,
-): Promise<readonly KeptVolume[]> {
+): Promise<readonly KeptVolume[] | null> {
   const { namespace, name } = cluster.metadata;
   const path = collectionPath(kindOf('PersistentVolume'), null);
   const query = { labelSelector: `${NAMESPACE_LABEL}=${namespace},${CLUSTER_LABEL}=${name}` };
-  const { items }: Json = await api.request({ method: 'GET', path, query });
-  return (items as readonly StoredVolume[]).flatMap((volume) => {
+  const list = await api.request({ method: 'GET', path, query }).catch((error: unknown) => {
+    if (isKubeError(error, 403)) return null;
+    throw error;
+  });
+  if (list === null) return null;
+  return (list['items'] as readonly StoredVolume[]).flatMap((volume) => {
     const view = keptVolumeView(volume);
     const { claimRef } = volume.spec;
     const isOfNode =

@@ -111,13 +111,17 @@ export function isHalfReleased(set: Stored): boolean {
   return updateStrategy?.type === 'OnDelete' && annotations[REPLACING_ANNOTATION] === undefined;
 }
 
-/** The `host:port` for clients of each node that is ready. */
+/**
+ * The `host:port` for clients of each node that is ready. A pod that is ending may belong to a
+ * deleted cluster of the same name.
+ */
 export function clientAddresses(pods: Iterable<Stored>, cluster: WalrusCluster): readonly string[] {
   const within = [...pods].filter(
     ({ metadata }) => metadata.namespace === cluster.metadata.namespace,
   );
   return within
     .flatMap((pod) => podView(pod, cluster) ?? [])
+    .filter(({ isDeleting }) => !isDeleting)
     .flatMap(({ ip, isReady }) => (ip === null || !isReady ? [] : [ip]))
     .map((ip) => `${ip.includes(':') ? `[${ip}]` : ip}:${CLIENT_PORT}`);
 }

@@ -151,6 +151,39 @@ describe('after its namespace is deleted, a cluster', () => {
     expect([world.bound.filter((name) => bound.includes(name)), world.erased]).toEqual([[], []]);
   });
 
+  test.each([
+    ['before the claims of an empty one are deleted', false],
+    ['while the pods of an empty one are ending', true],
+  ])('resumes, with working passwords, if its manifest returns %s', async (_, isEnding) => {
+    const world = await VolumeWorld.create();
+    const { bound, clusterId } = world;
+    await world.deleteNamespace();
+    const passwords = new Map(world.access.passwords);
+    const wake = world.kubernetes.setAside(NAMESPACE, NAME);
+    await world.change({});
+    const deleteClaims = (): void => {
+      for (const { metadata } of world.server.all(CLAIM))
+        world.server.remove(CLAIM, NAMESPACE, metadata.name);
+    };
+    for (const ordinal of [1, 2, 3]) world.kubernetes.lingering.add(`${NAME}-${ordinal}`);
+    world.server.remove(KIND, NAMESPACE, NAME);
+    if (isEnding) deleteClaims();
+    world.resume(clusterId);
+    await world.run(5000);
+    world.kubernetes.lingering.clear();
+    await world.run(1000);
+    wake();
+    expect(world.access.passwords).toEqual(passwords);
+    if (!isEnding) {
+      await world.run(MINUTE_MS);
+      expect(world.condition('ConfigurationValid')).toBe('False ForeignObject');
+      deleteClaims();
+    }
+    await world.change({});
+    expect([world.bound, world.erased]).toEqual([bound, []]);
+    expect(world.access.passwords.get('sea-app')).toBe(world.passwordIn(NAMESPACE, 'sea-app'));
+  });
+
   test('gives its volumes to no cluster in another namespace that names its id', async () => {
     const world = await VolumeWorld.create();
     const { bound, clusterId } = world;

@@ -96,6 +96,14 @@ export class ModelKubernetes {
     return this.#nodes.getOrInsertComputed(key, () => new ModelNodes({ namespace, name }));
   }
 
+  /** Lets another cluster have the name. @returns what brings the nodes of this one back. */
+  setAside(namespace: string, name: string): () => void {
+    const key = `${namespace}/${name}`;
+    const nodes = this.nodesOf(namespace, name);
+    this.#nodes.delete(key);
+    return () => void this.#nodes.set(key, nodes);
+  }
+
   /** Who answers at an address. */
   at(ip: string): Place | null {
     return this.isCutOff ? null : (this.#addresses.get(ip) ?? null);

@@ -7,6 +7,7 @@ import { CLUSTER_ID_LABEL, NAMESPACE_LABEL, NODE_LABEL } from '../../api/keptVol
 import { retainsVolumes } from '../../api/security.ts';
 import { listed } from '../../api/text.ts';
 import { BOOTSTRAP_DISK_ANNOTATION, CLUSTER_ID_ANNOTATION } from '../../api/walrusCluster.ts';
+import { kubectl } from '../../desired/names.ts';
 import type { ClaimView, KeptVolume, Observed } from '../../observe/types.ts';
 import { whyNeeded } from '../replication/report.ts';
 import { situationOf } from '../situation.ts';
@@ -107,10 +108,10 @@ export function deletesClaim(action: RiskyAction): boolean {
   return action.type === 'ReplaceDisk' || action.type === 'AbandonVolume';
 }
 
-/** Whether nothing runs, and a StatefulSet is about to create the missing claims. */
-export function mayResume({ cluster, statefulSet, pods }: Observed): boolean {
+/** Whether a StatefulSet is about to create the missing claims. */
+export function mayResume({ cluster, statefulSet }: Observed): boolean {
   const isIdle = cluster.spec.paused || cluster.metadata.deletionTimestamp !== undefined;
-  return !isIdle && statefulSet === null && pods.length === 0;
+  return !isIdle && statefulSet === null;
 }
 
 /**
@@ -120,6 +121,21 @@ export function mayResume({ cluster, statefulSet, pods }: Observed): boolean {
 export function resumable(observed: Observed, volumes: readonly KeptVolume[]): KeptVolume[] {
   const { clusterId } = situationOf(observed);
   return volumes.filter((volume) => volume.clusterId === clusterId && volume.diskId !== null);
+}
+
+/**
+ * Says why a node cannot get its volume back; null if it can, or if it runs on a newer one. Continuing
+ * without the volume would start an empty cluster under the same id.
+ */
+export function whyTaken({ cluster, claims, pods }: Observed, volume: KeptVolume): string | null {
+  const claim = claims.find(({ ordinal, isDeleting }) => ordinal === volume.ordinal && !isDeleting);
+  if (claim === undefined || claim.volumeName === volume.name) return null;
+  const isRunning = pods.some(({ isDeleting }) => !isDeleting);
+  if (isRunning && claim.clusterId === volume.clusterId) return null;
+  return (
+    `The volume ${volume.name} holds the disk of node ${volume.ordinal}, but the claim ${claim.name} is for another volume. ` +
+    `To resume from it, run: ${kubectl(cluster, `delete pvc ${claim.name}`)}. To do without it, remove its label ${NODE_LABEL}`
+  );
 }
 
 /** Says which of several volumes of one node a person must choose from; null if there are none. */
