@@ -63,7 +63,7 @@ async function declareReader(): Promise<string> {
 
 async function readAs(password: string): Promise<string[]> {
   const login = ['-u', 'WALRUS_PASSWORD_FILE', 'WALRUS_USER=reader', `WALRUS_PASSWORD=${password}`];
-  const command = ['env', ...login, 'walrus', 'dump', 'orders'];
+  const command = ['env', ...login, 'walrus', 'consume', 'orders'];
   const text = await sea.kubectl(['exec', 'sea-1', '-c', 'node', '--', ...command]);
   return (text.match(/record \d+/g) ?? []).sort();
 }
