@@ -62,8 +62,11 @@ async function declareReader(): Promise<string> {
 }
 
 async function readAs(password: string): Promise<string[]> {
-  const login = ['-u', 'WALRUS_PASSWORD_FILE', 'WALRUS_USER=reader', `WALRUS_PASSWORD=${password}`];
-  const command = ['env', ...login, 'walrus', 'consume', 'orders'];
+  // The image has no `env`, and its pods are signed in as the operator.
+  const script = `const { WALRUS_PASSWORD_FILE, ...others } = process.env;
+    const env = { ...others, WALRUS_USER: 'reader', WALRUS_PASSWORD: '${password}' };
+    child_process.execFileSync('walrus', ['consume', 'orders'], { env, stdio: 'inherit' });`;
+  const command = ['node', '-e', script];
   const text = await sea.kubectl(['exec', 'sea-1', '-c', 'node', '--', ...command]);
   return (text.match(/record \d+/g) ?? []).sort();
 }
