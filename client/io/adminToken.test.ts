@@ -21,6 +21,9 @@ test.each([
   ['a remark', `${HEX}\n// rotated by the platform team in January\n`, 2],
   ['the rest of a wrapped line', `# wrapped\n${BASE64}\nx9c=\n`, 3],
   ['a rule', `+${'-'.repeat(40)}+\n${HEX}\n`, 1],
+  ['a long title', `production-cluster-admin-token-2027\n${HEX}\n`, 1],
+  ['a placeholder', 'REPLACE_WITH_OUTPUT_OF_OPENSSL_RAND', 1],
+  ['an unexpanded variable', '${WALRUS_ADMIN_TOKEN_FROM_VAULT_PROD}', 1],
   ['31 characters', HEX.slice(1), 1],
 ])('a file with %s is rejected', (_, text, line) => {
   expect(() => tokensOf(text)).toThrow(`line ${line} is neither a # comment nor a token`);

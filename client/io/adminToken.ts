@@ -13,6 +13,8 @@ const TOKEN_LENGTH_MIN = 32;
  * 10^12 has fewer.
  */
 const DISTINCT_CHARACTERS_MIN = 6;
+const WORD_LENGTH_MIN = 4;
+const PHRASE_WORDS_MIN = 3;
 
 /**
  * The header of a request to the admin API. The file is read each time, so that a new token needs
@@ -64,8 +66,17 @@ function isSecret(token: string): boolean {
   return (
     token.length >= TOKEN_LENGTH_MIN &&
     !/\s/.test(token) &&
-    new Set(token).size >= DISTINCT_CHARACTERS_MIN
+    new Set(token).size >= DISTINCT_CHARACTERS_MIN &&
+    !isPhrase(token)
   );
+}
+
+/** A long title or placeholder is words and numbers. Hex digits with dashes are none. */
+function isPhrase(token: string): boolean {
+  const parts = token.match(/[a-z\d]+/gi) ?? [];
+  const words = parts.filter((part) => part.length >= WORD_LENGTH_MIN && /[g-z]/i.test(part));
+  const isPlain = parts.every((part) => /^(\d+|[A-Z]+|[A-Z]?[a-z]+)$/.test(part));
+  return isPlain && words.length >= PHRASE_WORDS_MIN;
 }
 
 /** Returns the lines of such a file that are meant as tokens, without checking them. */
