@@ -4,7 +4,7 @@ import { X509Certificate } from 'node:crypto';
 import net from 'node:net';
 import { hostKey, isIp } from '../../base/net/ipAddress.ts';
 import { certificateView } from '../observe/certificates.ts';
-import { makeAuthority, makeNodeCertificate } from './certificates.ts';
+import { makeAuthority, makeNodeCertificate, renewAuthority } from './certificates.ts';
 
 test('a certificate is valid for its IP addresses, and the operator reads the same ones back', async () => {
   const validity = { fromMs: 0, untilMs: 1000 };
@@ -17,6 +17,18 @@ test('a certificate is valid for its IP addresses, and the operator reads the sa
   const texts = { 'tls.crt': certificate, 'tls.key': key, 'ca.crt': ca.certificate };
   const { names } = certificateView('sea', texts, { authority: '', isForPeers: true });
   expect(names.map(hostKey)).toEqual(hosts.map(hostKey));
+});
+
+test('a certificate ends with its CA, unless a renewal of that is trusted too', () => {
+  const ca = makeAuthority('ca', { fromMs: 0, untilMs: 2000 });
+  const renewed = renewAuthority(ca, { fromMs: 0, untilMs: 9000 });
+  const content = { name: 'sea', hosts: ['sea'], fromMs: 0, untilMs: 5000 };
+  const { certificate, key } = makeNodeCertificate(content, ca);
+  const ends = [ca.certificate, ca.certificate + renewed.certificate].map((trusted) => {
+    const texts = { 'tls.crt': certificate, 'tls.key': key, 'ca.crt': trusted };
+    return certificateView('sea', texts, { authority: '', isForPeers: true }).pathUntilMs;
+  });
+  expect(ends).toEqual([2000, 5000]);
 });
 
 test('isIp() agrees with node:net', async () => {

@@ -25,6 +25,7 @@ const FOR_SERVERS_ONLY =
 const UNKNOWN = {
   fromMs: 0,
   untilMs: 0,
+  pathUntilMs: 0,
   names: [],
   isOfAuthority: false,
   trustsAuthority: false,
@@ -80,6 +81,7 @@ const foundIn = remembered<Found>((name, texts, authority) => {
     const purposes = own.keyUsage as readonly string[] | undefined; // undefined: all
     return {
       ...validityOf(own),
+      pathUntilMs: pathEndOf(own, [...chain, ...authorities]),
       isForServersOnly: purposes?.includes(CLIENT_PURPOSE) === false,
       names: (own.subjectAltName ?? '')
         .split(', ')
@@ -121,6 +123,15 @@ const viewOfText = remembered<AuthorityView | null>((_, { pem = '' }) => {
 /** @returns null if it cannot be read. */
 export function authorityView(pem: string): AuthorityView | null {
   return pem === '' ? null : viewOfText('', { pem }, '');
+}
+
+/** A certificate verifies only until the first of its issuers expires. Renewed ones count. */
+function pathEndOf(certificate: X509Certificate, others: readonly X509Certificate[]): number {
+  const rest = others.filter(({ subject }) => subject !== certificate.subject);
+  const ends = rest
+    .filter((each) => isIssuer(each, certificate))
+    .map((issuer) => pathEndOf(issuer, rest));
+  return Math.min(validityOf(certificate).untilMs, ends.length > 0 ? Math.max(...ends) : Infinity);
 }
 
 function validityOf({ validFrom, validTo }: X509Certificate): Validity {

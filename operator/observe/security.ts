@@ -163,7 +163,7 @@ function firstToExpire(present: readonly PodTls[], found: Found): SecurityView['
   const all = [...new Set(present.map(({ secretName }) => secretName))].flatMap((secretName) => {
     const { texts = {} } = found.get(secretName) ?? {};
     const use = { authority: '', isForPeers: false };
-    const { fromMs, untilMs } = certificateView(secretName, texts, use);
+    const { fromMs, pathUntilMs: untilMs = 0 } = certificateView(secretName, texts, use);
     return untilMs === 0 ? [] : [{ secretName, fromMs, untilMs }];
   });
   return all.toSorted((a, b) => a.untilMs - b.untilMs)[0] ?? null;

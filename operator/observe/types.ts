@@ -210,6 +210,8 @@ export interface LeavingNode {
 
 /** The certificate in a Secret. */
 export interface CertificateView extends Validity {
+  /** When it, or one of its issuers, expires. */
+  readonly pathUntilMs?: number;
   /** DNS names, also with a wildcard, and IP addresses. */
   readonly names: readonly string[];
   /** Why nodes could not use the Secret, as the end of a sentence; null if they can. */

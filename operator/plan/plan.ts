@@ -16,6 +16,7 @@ import { budgetWithDrains } from './drains/drains.ts';
 import { relocateLaggard } from './drains/laggard.ts';
 import { reuseVolume } from './volumes/retainedVolumes.ts';
 import { forceRecovery } from './volumes/forcedRecovery.ts';
+import { findForeignClaims } from './volumes/foreignClaims.ts';
 import { replaceDisk } from './volumes/lostDisk.ts';
 import { finishDrain } from './hosts/hostDrain.ts';
 import { monitoringEvents } from './monitoring.ts';
@@ -242,6 +243,7 @@ function planOf(situation: Situation, steps: readonly Step[]): Plan {
     conditions: conditionsOf(situation, operation, [
       ...findings,
       ...carriedOverFindings(situation, findings),
+      ...findForeignClaims(situation),
       ...findUnstatedMode(situation.observed.cluster),
     ]),
     operation,

@@ -211,6 +211,13 @@ test('a cluster resumes by itself if its StatefulSet and claims are deleted', as
   expect([world.bound, world.erased]).toEqual([bound, []]);
 });
 
+test('a running cluster that is given the id of another says so', async () => {
+  const world = await VolumeWorld.create();
+  world.resume('0123456789abcdef0123456789abcdef');
+  await world.run(2000);
+  expect(world.condition('ConfigurationValid')).toBe('False ForeignObject');
+});
+
 test('deleting all claims under a running StatefulSet erases nothing', async () => {
   const world = await VolumeWorld.create();
   for (const ordinal of [1, 2, 3]) world.deleteClaimAndPod(ordinal);

@@ -43,7 +43,8 @@ export function certificatesValid(observed: Observed): Judgement<'CertificatesVa
   const phase = caPhaseOf(observed);
   const about = `The certificate in the Secret ${mounted.secretName}`;
   const at = toTime(mounted.untilMs);
-  const remedy = phase === null ? 'Renew it, or check its issuer' : describePhase(observed, phase);
+  const remedy =
+    phase === null ? 'Renew it or its CA, or check its issuer' : describePhase(observed, phase);
   if (mounted.untilMs <= nowMs) return ['False', 'Expired', `${about} expired at ${at}. ${remedy}`];
   if (expiresSoon(mounted, nowMs))
     return ['False', 'ExpiresSoon', `${about} expires at ${at}. ${remedy}`];
