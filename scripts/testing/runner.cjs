@@ -1,20 +1,15 @@
-// Gives the files with real clusters workers of their own, so that only a few run at a time. They
+// Gives the files with real clusters a worker of their own, so that they run one at a time. They
 // mostly wait, and the other files use the CPU meanwhile, at a lower priority (environment.cjs).
 const path = require('node:path');
 const TestRunner = require('jest-runner').default;
 const { usesRealTime } = require('../testKinds.ts');
-
-const REAL_TIME_WORKERS = 2;
 
 module.exports = class TwoLaneRunner extends TestRunner {
   #realTimeLane;
 
   constructor(globalConfig, context) {
     super(globalConfig, context);
-    this.#realTimeLane = new TestRunner(
-      { ...globalConfig, maxWorkers: REAL_TIME_WORKERS },
-      context,
-    );
+    this.#realTimeLane = new TestRunner({ ...globalConfig, maxWorkers: 1 }, context);
   }
 
   on(event, listener) {
