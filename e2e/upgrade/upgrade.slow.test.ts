@@ -23,7 +23,9 @@ import { type Load, WINDOW, applicationsOf, sendNumbers, valuesOf } from './appl
 import { KAFKA_TOPIC, KafkaUse, NEW_GROUP, NEW_TOPIC } from './kafkaUse.ts';
 import { PREVIOUS_COMMIT, installPrevious, isKnown, previousCommand } from './released.ts';
 
-const TEST_MS_MAX = 400_000;
+const STEP_MS_MAX = 400_000;
+/** A roll takes three minutes alone, and up to twice that beside other tests. */
+const TEST_MS_MAX = 900_000;
 const TOPIC = 'orders';
 /** Rounds that each load completes after each restart, so that every mix of versions serves it. */
 const ROUNDS_PER_RESTART = 2;
@@ -77,7 +79,7 @@ async function roll(
     await node.stop();
     cluster.startNode(node, { command });
     await cluster.waitUntilReady();
-    await waitFor('its replicas are complete', TEST_MS_MAX, async () => {
+    await waitFor('its replicas are complete', STEP_MS_MAX, async () => {
       return (await cluster.segments([TOPIC]))?.lackingCount === 0;
     });
     await check(command === NODE_COMMAND && node === cluster.nodes[0]);
@@ -100,7 +102,7 @@ async function start(hasStore: boolean): Promise<Released> {
   const cluster = await Cluster.start({ nodesCount: 3, directory, command, settings });
   cleanups.push(() => cluster.end());
   await cluster.createTopic(TOPIC);
-  await waitFor('all vote', TEST_MS_MAX, async () => (await cluster.votersCount()) === 3);
+  await waitFor('all vote', STEP_MS_MAX, async () => (await cluster.votersCount()) === 3);
   const client = await connect({ addresses: cluster.addresses });
   cleanups.push(() => client.abort());
   return { cluster, client, directory, command };
@@ -155,7 +157,7 @@ async function upgrade(
 /** Upgrades under the load of Kafka's protocol too, and then uses the release's own library. */
 async function upgradeWithKafka(released: Released, level: number): Promise<void> {
   const { cluster, client, directory } = released;
-  await waitFor('its level', TEST_MS_MAX, async () => (await finishUpgrade(cluster)) === level);
+  await waitFor('its level', STEP_MS_MAX, async () => (await finishUpgrade(cluster)) === level);
   const kafka = new KafkaUse(cluster.addresses, client);
   cleanups.push(() => kafka.close());
   await kafka.prepare();
