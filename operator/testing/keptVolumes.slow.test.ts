@@ -198,7 +198,7 @@ describe('after its namespace is deleted, a cluster', () => {
   });
 });
 
-test('a cluster resumes by itself if its StatefulSet and claims are deleted', async () => {
+test('a cluster resumes automatically if its StatefulSet and claims are deleted', async () => {
   const world = await VolumeWorld.create();
   const { bound } = world;
   if (world.first !== null) world.kill(world.first);
