@@ -11,7 +11,7 @@ import type { Host } from '../observe/hostFit.ts';
 import { imageAndIdOf } from '../plan/testing/model.ts';
 import { ModelNodes } from '../plan/testing/nodes.ts';
 import { ModelServices } from './modelServices.ts';
-import { DEFAULT_CLASS, ModelVolumes } from './modelVolumes.ts';
+import { ModelVolumes } from './modelVolumes.ts';
 
 const HOSTNAME = 'kubernetes.io/hostname';
 
@@ -283,7 +283,7 @@ export class ModelKubernetes {
     const matchExpressions = [{ key: HOSTNAME, operator: 'In', values: [host] }];
     const nodeAffinity = { required: { nodeSelectorTerms: [{ matchExpressions }] } };
     const claim = this.#server.find('PersistentVolumeClaim', namespace, claimName);
-    const { resources, storageClassName = DEFAULT_CLASS } = claim?.['spec'] as ClaimSpec;
+    const { resources, storageClassName } = claim?.['spec'] as ClaimSpec;
     const spec = {
       nodeAffinity,
       storageClassName,

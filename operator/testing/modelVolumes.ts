@@ -7,7 +7,7 @@ import type { FakeApiServer } from '../kube/testing/fakeApiServer.ts';
 import type { Stored } from '../kube/listWatch.ts';
 
 /** Of claims that name no other. */
-export const DEFAULT_CLASS = 'disk';
+const DEFAULT_CLASS = 'disk';
 
 interface Named {
   readonly namespace: string;
