@@ -195,7 +195,8 @@ function isRestored({ spec, status }: WalrusCluster): boolean {
  * cluster was given says nothing about another.
  */
 function versionIn(cluster: WalrusCluster, version: string): string {
-  return `${idOf(cluster)}/${version}`;
+  // A backup may be older than a Secret, even if the restored cluster has the same id.
+  return `${isRestored(cluster) ? 'restored/' : ''}${idOf(cluster)}/${version}`;
 }
 
 function givenPassword(
