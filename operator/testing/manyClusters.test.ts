@@ -10,9 +10,9 @@ const SETTLE_MS = 300_000;
 const IDLE_MS = 300_000;
 /**
  * Children, Secrets, annotations, the first user, growth, the beginning, joins and their events,
- * and a status for each step.
+ * and a status for each step. Each of three volumes is also noted up to three times.
  */
-const WRITES_MAX = 70;
+const WRITES_MAX = 70 + 3 * 3;
 const SCENARIO_MS_MAX = 60_000;
 
 /**
@@ -66,9 +66,12 @@ describe('pods that find no host', () => {
     for (const ordinal of [1, 2, 3]) world.kubernetes.hostless.add(`sea-${ordinal}`);
     world.startOperator('a');
     world.apply('sea', { replicas: 3 });
+    // Every new cluster looks for volumes to resume from, before any pod has waited for one.
+    await world.run(15_000);
+    const atStart = countVolumeLists(world);
     await world.run(IDLE_MS);
     expect(world.server.all('Pod')).toHaveLength(3);
-    expect(countVolumeLists(world)).toBe(0);
+    expect(countVolumeLists(world)).toBe(atStart);
   });
 
   test('cause a denied search to be repeated only after a pause', async () => {
@@ -85,6 +88,7 @@ describe('pods that find no host', () => {
     world.kubernetes.hostless.add('sea-4');
     world.apply('sea', { replicas: 4 });
     await world.run(1.5 * FORBIDDEN_PAUSE_MS);
-    expect(deniedCount).toBe(2);
+    // Twice for retained volumes, and twice for those that are kept beyond their claims.
+    expect(deniedCount).toBe(2 + 2);
   });
 });

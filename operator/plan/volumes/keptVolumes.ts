@@ -124,8 +124,8 @@ export function resumable(observed: Observed, volumes: readonly KeptVolume[]): K
 }
 
 /**
- * Says why a node cannot get its volume back; null if it can, or if it runs on a newer one. Continuing
- * without the volume would start an empty cluster under the same id.
+ * Says why a node cannot get its volume back; null if it can, or if it runs on a newer one.
+ * Continuing without the volume would start an empty cluster under the same id.
  */
 export function whyTaken({ cluster, claims, pods }: Observed, volume: KeptVolume): string | null {
   const claim = claims.find(({ ordinal, isDeleting }) => ordinal === volume.ordinal && !isDeleting);
