@@ -92,12 +92,13 @@ class VolumeWorld extends TeamWorld {
 
 describe('after its namespace is deleted, a cluster', () => {
   test('resumes from all its volumes, whatever size and count its manifest has', async () => {
-    const world = await VolumeWorld.create({ replicas: 4 });
+    const storage = { size: '1Gi', storageClassName: 'disk' };
+    const world = await VolumeWorld.create({ replicas: 4, storage });
     const { bound, clusterId } = world;
     expect(world.condition('VolumesRetained')).toBe('True Retained');
     await world.deleteNamespace();
     expect(world.erased).toEqual([]);
-    world.resume(clusterId, { replicas: 3, storage: { size: '2Gi' } });
+    world.resume(clusterId, { replicas: 3, storage: { ...storage, size: '2Gi' } });
     await world.change({ replicas: 3 });
     expect(world.events('ResumingVolume')).toHaveLength(4);
     expect([world.bound, world.erased]).toEqual([bound.slice(0, 3), bound.slice(3)]);
