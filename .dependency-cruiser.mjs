@@ -6,7 +6,7 @@ const TESTS = '\\.(test|e2e|browser)\\.ts$|/testing/';
 const OUTSIDE =
   '^(node|client|mirror|cli)/io/|^cli/|^node/main\\.ts$|^node/sim/(main|seedWorker)\\.ts$|^(scripts|bench|e2e|tla|operator)/';
 /** Packages that touch nothing outside, so that any folder may import them (ADR 0002). */
-const PURE_PACKAGES = 'node_modules/(@exodus/bytes|modern-tar)/';
+const PURE_PACKAGES = 'node_modules/(@exodus/bytes|croner|modern-tar)/';
 const CRD_SCHEMAS = '^operator/api/schemas/';
 const PRODUCT = '^(base|protocol|doctor|node|client|mirror|cli|operator)/';
 

@@ -28,6 +28,7 @@ import type { TableOptions } from './consumer/table.ts';
 import { Queue } from './queue/queue.ts';
 import { QueueAdmin } from './queue/queueAdmin.ts';
 import { type QueueOptions, checkQueueOptions } from './queue/queueOptions.ts';
+import { Series } from './queue/recurring/series.ts';
 import type { Transaction } from './transaction/transaction.ts';
 import { Transactions } from './transaction/transactions.ts';
 import type { TransactionOptions } from './transaction/transactions.ts';
@@ -221,11 +222,21 @@ export class Client {
   queue(options: QueueOptions): Promise<Queue>;
   async queue(options: QueueOptions): Promise<Queue> {
     const checked = checkQueueOptions(options);
-    await abortable(checked, () => this.#context.metadata.refresh(checked.topic));
+    const { topic, signal } = checked;
+    const series = new Series(this.#context.world, checked);
+    await abortable(checked, () => this.#context.metadata.refresh(topic));
     await abortable(checked, () => this.#queueAdmin.prepare(checked));
-    checked.signal?.throwIfAborted();
-    if (this.#isClosed || this.#closing !== null) throw closed();
-    const queue: Queue = new Queue(this.#context, checked, () => this.#queues.delete(queue));
+    try {
+      await series.start(() => this.producer({ topic, signal }));
+      signal?.throwIfAborted();
+      if (this.#isClosed || this.#closing !== null) throw closed();
+    } catch (error) {
+      series.stop();
+      signal?.throwIfAborted();
+      throw error;
+    }
+    const context = { ...this.#context, series };
+    const queue: Queue = new Queue(context, checked, () => this.#queues.delete(queue));
     this.#queues.add(queue);
     return queue;
   }

@@ -73,6 +73,8 @@ export type { TraceEvents, TraceSpans } from './tracing.ts';
 export type { Compression } from '../protocol/recordBatch.ts';
 export type { Table, TableChange, TableOptions } from './consumer/table.ts';
 export type { Job, JobPlace } from './queue/job.ts';
+export type { Recurrence } from './queue/recurring/occurrence.ts';
+export type { Schedule } from './queue/recurring/schedule.ts';
 export type { JobHandler, Queue } from './queue/queue.ts';
 export type { QueueChanges } from './queue/queueAdmin.ts';
 export type { QueueConfigs, QueueOptions } from './queue/queueOptions.ts';

@@ -1,7 +1,8 @@
 /** Every way to receive a record is published on a channel. */
-import { subscribe, unsubscribe } from 'node:diagnostics_channel';
+import { AsyncLocalStorage } from 'node:async_hooks';
+import { subscribe, tracingChannel, unsubscribe } from 'node:diagnostics_channel';
 import { beforeAll, expect, test } from '@jest/globals';
-import type { Client, TraceEvents } from './index.ts';
+import type { Client, TraceEvents, TraceSpans } from './index.ts';
 import { SmallCluster, take } from './testing/smallCluster.ts';
 
 const node = new SmallCluster();
@@ -74,5 +75,27 @@ test(
     const get = () => text.send({ type: 'GET', topic });
     const messages = await messagesOf('walrus:get', () => get().then(get));
     expect(messages).toEqual([{ topic, value: Buffer.from('a') }]);
+  }),
+);
+
+test(
+  'walrus:job surrounds each call of a handler, with its error and its context',
+  node.program(async (client) => {
+    const topic = await node.topic(client, ['a']);
+    const channel = tracingChannel<TraceSpans['job'], number>('walrus:job');
+    const store = new AsyncLocalStorage<number>();
+    const stored: unknown[] = [];
+    const queue = await client.queue({ topic, group: topic, onError: () => undefined });
+    channel.start.bindStore(store, ({ job }) => job.deliveryCount);
+    const errors = await messagesOf('tracing:walrus:job:error', () =>
+      queue.run(() => {
+        if (stored.push(store.getStore()) === 1) throw new Error('Down.');
+        void queue.close();
+      }),
+    ).finally(() => channel.start.unbindStore(store));
+    expect(stored).toEqual([1, 2]);
+    expect(errors).toMatchObject([
+      { group: topic, job: { topic, offset: 0 }, error: { message: 'Down.' } },
+    ]);
   }),
 );

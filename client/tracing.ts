@@ -1,6 +1,6 @@
 /** What the library publishes through `node:diagnostics_channel`, as `walrus:NAME`. */
 import type { Offset } from '../base/units.ts';
-import type { ConsumedBatch } from './consumer/consumedBatch.ts';
+import type { ConsumedBatch, ConsumedRecord } from './consumer/consumedBatch.ts';
 import type { Data } from './serializers.ts';
 
 /** The messages of the plain channels. */
@@ -27,6 +27,11 @@ export interface TraceSpans {
     baseOffset?: Offset | undefined;
   };
   readonly transaction: { readonly transactionalId: string };
+  /** One call of a queue's handler, which runs in the stores that are bound to `start`. */
+  readonly job: {
+    readonly group: string;
+    readonly job: ConsumedRecord<unknown, unknown> & { readonly deliveryCount: number };
+  };
 }
 
 export interface Tracer {

@@ -9,6 +9,7 @@ const CHANNELS = {
   request: tracingChannel('walrus:request'),
   produce: tracingChannel('walrus:produce'),
   transaction: tracingChannel('walrus:transaction'),
+  job: tracingChannel('walrus:job'),
 };
 
 export const CHANNEL_TRACER: Tracer = {

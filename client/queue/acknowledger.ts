@@ -38,8 +38,6 @@ interface AcknowledgerOptions extends Pick<QueueOptions, 'group' | 'topic'> {
 }
 
 export class Acknowledger {
-  /** As the last response gave it. */
-  lockDurationMs = Infinity;
   readonly #options: AcknowledgerOptions;
   readonly #lanes = new Map<
     number,
@@ -64,6 +62,11 @@ export class Acknowledger {
       const waiting = [each];
       this.#lanes.set(partition, { waiting, done: this.#drain(partition, waiting) });
     }
+  }
+
+  renew(claim: Claim): void {
+    claim.renewedMs = this.#options.world.clock.monotonicMs();
+    this.add(claim, 'renew');
   }
 
   /** Resolves once all outcomes so far are confirmed or given up. */
@@ -108,10 +111,14 @@ export class Acknowledger {
     { lost, lockDurationMs }: AcknowledgeResponse,
     sentMs: number,
   ): void {
-    this.lockDurationMs = lockDurationMs;
     for (const [at, { outcome, claims }] of acks.entries()) {
       if (lost.includes(at)) claims.forEach(this.#options.onLost);
-      else if (outcome === 'renew') for (const claim of claims) claim.lockedMs = sentMs;
+      else if (outcome === 'renew') {
+        for (const claim of claims) {
+          claim.lockedMs = sentMs;
+          claim.lockDurationMs = lockDurationMs;
+        }
+      }
     }
   }
 }

@@ -14,6 +14,10 @@ import type { SentRecords } from '../producer/sentRecords.ts';
 import { type Deserializers, awaited, deserialized, isPending } from '../serializers.ts';
 import type { ClientWorld } from '../world.ts';
 import { reasonOf } from './reason.ts';
+import type { Recurrence } from './recurring/occurrence.ts';
+
+/** A lock is renewed after this part of its duration. */
+const RENEWAL_RATIO = 1 / 3;
 
 const DELAY: Kind = {
   wanted: `a number of ms from 0 to ${POSTPONE_MS_MAX}`,
@@ -28,6 +32,8 @@ export interface JobPlace extends Pick<ConsumedRecord, 'topic' | 'partition' | '
 
 /** What a handler gets. */
 export interface Job<Value = Buffer, Key = Buffer> extends ConsumedRecord<Value, Key>, JobPlace {
+  /** Set for a run of a recurring job, whose key and value are null. */
+  readonly recurrence?: Recurrence;
   /** Aborts when the job times out, loses its lock or is given back: another worker may get it. */
   readonly signal: AbortSignal;
   /** Makes the job a dead letter without further attempts, once the handler has ended. */
@@ -40,13 +46,26 @@ export interface Job<Value = Buffer, Key = Buffer> extends ConsumedRecord<Value,
   readonly retryAfter: (delayMs: number) => void;
 }
 
+/** The lock of a delivery, with times on the monotonic clock. */
+interface Lock {
+  readonly lockId: string;
+  readonly lockDurationMs: number;
+  readonly askedMs: number;
+  readonly arrivedMs: number;
+}
+
 /** What only the worker knows about a job. */
 export class Claim {
   readonly record: ConsumedRecord;
   readonly deliveryCount: number;
   readonly lockId: string;
-  /** When the lock last started, on the monotonic clock. */
+  readonly arrivedMs: number;
+  /**
+   * When the worker asked for the lock, or for its last confirmed renewal. The lock cannot have
+   * started earlier, whereas a response may be of any age when a frozen process reads it.
+   */
   lockedMs: number;
+  lockDurationMs: number;
   /** When a renewal was last requested. */
   renewedMs: number;
   hasEnded = false;
@@ -64,12 +83,23 @@ export class Claim {
   /** Made on demand, because it costs more than the rest of a job. */
   #controller: AbortController | null = null;
 
-  constructor(record: ConsumedRecord, deliveryCount: number, lockId: string, lockedMs: number) {
+  constructor(record: ConsumedRecord, deliveryCount: number, lock: Lock) {
     this.record = record;
     this.deliveryCount = deliveryCount;
-    this.lockId = lockId;
-    this.lockedMs = lockedMs;
-    this.renewedMs = lockedMs;
+    this.lockId = lock.lockId;
+    this.arrivedMs = lock.arrivedMs;
+    this.lockedMs = lock.askedMs;
+    this.lockDurationMs = lock.lockDurationMs;
+    this.renewedMs = lock.askedMs;
+  }
+
+  /** Whether another worker may have the job by now. */
+  mayHaveExpired(nowMs: number): boolean {
+    return nowMs - this.lockedMs >= this.lockDurationMs;
+  }
+
+  needsRenewal(nowMs: number): boolean {
+    return nowMs - this.renewedMs >= RENEWAL_RATIO * this.lockDurationMs;
   }
 
   get controller(): AbortController {
@@ -160,18 +190,31 @@ export function jobOf<Value, Key>(
   }
 }
 
+/** The library has written its record, so the program's deserializers do not apply. */
+export function recurringJobOf<Value, Key>(
+  claim: Claim,
+  { name, runAtMs }: Recurrence,
+): Job<Value, Key> {
+  const job = new ClaimedJob<Value, Key>(claim, { ...claim.record, key: null, value: null });
+  return Object.assign(job, { recurrence: { name, runAtMs } });
+}
+
 function malformed(cause: unknown): WalrusError {
   const message = `Cannot deserialize the record: ${messageOf(cause)}`;
   return new WalrusError('MALFORMED', message, { cause });
 }
 
-/** @throws {WalrusError} CORRUPT_BATCH */
+/**
+ * @param askedMs - When the request was sent, on the monotonic clock.
+ * @throws {WalrusError} CORRUPT_BATCH
+ */
 export function claimsOf(
   { clock, tracer }: ClientWorld,
   { topic, group }: { readonly topic: string; readonly group: string },
-  { lockId, deliveries, mayPostpone = false }: ReceiveResponse,
+  { lockId, lockDurationMs, deliveries, mayPostpone = false }: ReceiveResponse,
+  askedMs: number,
 ): Claim[] {
-  const nowMs = clock.monotonicMs();
+  const lock = { lockId, lockDurationMs, askedMs, arrivedMs: clock.monotonicMs() };
   const reader = { onUnreadable: () => undefined };
   const claims: Claim[] = [];
   for (const { partition, ranges, batches } of deliveries) {
@@ -187,7 +230,7 @@ export function claimsOf(
       traceReceived(tracer, fetched, group);
       for (const record of new ConsumedBatch(fetched, reader).toRecords()) {
         at += Number(record.offset === ranges[at + 1]?.from);
-        const claim = new Claim(record, ranges[at]?.deliveryCount ?? 1, lockId, nowMs);
+        const claim = new Claim(record, ranges[at]?.deliveryCount ?? 1, lock);
         claim.mayPostpone = mayPostpone;
         claims.push(claim);
       }

@@ -1,6 +1,8 @@
 import { expect, jest, test } from '@jest/globals';
+import { sleep } from '../../base/system/clock.ts';
 import { clientAddressOf } from '../../node/sim/simClients.ts';
 import { SimClock, SimProcess } from '../../node/sim/simProcess.ts';
+import { JobCluster } from '../../node/testing/jobCluster.ts';
 import { onAbort } from '../abort.ts';
 import { Client } from '../client.ts';
 import { SmallCluster } from '../testing/smallCluster.ts';
@@ -29,3 +31,48 @@ test('a job whose handler returns at its signal is retried, though the node stil
     expect(attempts).toEqual([1, 2]);
   })();
 });
+
+test('a worker that was frozen does not start the job that reached it meanwhile', async () => {
+  const world = new JobCluster(5);
+  await world.start();
+  const configs = { 'share.record.lock.duration.ms': 5000 };
+  const { send, work, admin, group } = await world.jobs({ mode: 'ordered', configs });
+  const process = new SimProcess();
+  const ran: string[] = [];
+  await work(({ value }) => ran.push(`frozen ${value}`), {}, world.newClient(process));
+  await world.pass(150);
+  process.pause();
+  await send({ key: 'ann', value: '1' }, { key: 'ann', value: '2' });
+  await world.pass(200);
+  expect((await world.wait(admin.listJobs(group, 'running'))).total).toBe(1);
+  await work(({ value }) => ran.push(value!));
+  await world.pass(10_000);
+  process.resume();
+  await world.pass(2000);
+  world.abortClients();
+  expect(ran).toEqual(['1', '2']);
+});
+
+test.each([true, false])(
+  'a short lock from the end of a long poll costs no attempt (renewals: %s)',
+  async (mayRenew) => {
+    const world = new JobCluster(6);
+    await world.start();
+    const { send, work } = await world.jobs({
+      configs: {
+        'share.record.lock.duration.ms': 1000,
+        'share.renew.acknowledge.enable': mayRenew,
+      },
+    });
+    const runs: [number, boolean][] = [];
+    await work(async ({ deliveryCount, signal }) => {
+      await sleep(world.clock, mayRenew ? 800 : 0);
+      runs.push([deliveryCount, signal.aborted]);
+    });
+    await world.pass(950);
+    await send({ value: 'late' });
+    await world.pass(4000);
+    world.abortClients();
+    expect(runs).toEqual([[1, false]]);
+  },
+);

@@ -16,11 +16,14 @@ import { type ClientWorld, backOffMs } from '../world.ts';
 import { AcceptBarrier } from './acceptBarrier.ts';
 import { Acknowledger } from './acknowledger.ts';
 import { failureLog } from './failureLog.ts';
-import { type Claim, type Job, claimsOf, jobOf } from './job.ts';
+import { type Claim, type Job, claimsOf, jobOf, recurringJobOf } from './job.ts';
 import { withTimeout } from './jobTimeout.ts';
 import { QueueLink } from './queueLink.ts';
 import type { QueueOptions } from './queueOptions.ts';
 import { reasonOf } from './reason.ts';
+import { type Occurrence, occurrenceOf } from './recurring/occurrence.ts';
+import type { Series } from './recurring/series.ts';
+import { traceJob } from './traceJob.ts';
 
 /** Also how long `close` may wait for a poll. */
 const POLL_MS = 1000;
@@ -33,8 +36,6 @@ const PREFETCHED_MS_MAX = 500;
 const ALONE_MS_MAX = 300_000;
 /** How long a worker whose time is up tries to give its jobs back. That outlasts a poll. */
 const GIVE_BACK_MS_MAX = 2 * POLL_MS;
-/** A lock is renewed after this part of its duration. */
-const RENEWAL_RATIO = 1 / 3;
 /**
  * How often a job runs again, alone, before a failed send costs it an attempt. The first time, its
  * `send` may only throw the earlier failure.
@@ -51,6 +52,7 @@ export class Queue<Value = Buffer, Key = Buffer> {
   readonly #acks: Acknowledger;
   readonly #sent: SentRecords;
   readonly #barrier: AcceptBarrier;
+  readonly #series: Series;
   readonly #running = new Set<Claim>();
   /** Jobs that wait to run again, because a send has failed that may be another job's. */
   readonly #reruns: Claim[] = [];
@@ -66,12 +68,17 @@ export class Queue<Value = Buffer, Key = Buffer> {
   #failure: Error | null = null;
 
   /** Created by `client.queue`. */
-  constructor(context: SenderContext, options: QueueOptions<Value, Key>, onEnd: () => void) {
+  constructor(
+    context: SenderContext & { readonly series: Series },
+    options: QueueOptions<Value, Key>,
+    onEnd: () => void,
+  ) {
     this.#world = context.world;
     this.#options = {
       ...options,
       onError: options.onError ?? failureLog(context.world, options.group),
     };
+    this.#series = context.series;
     this.#link = new QueueLink(context);
     this.#acks = new Acknowledger({
       ...options,
@@ -83,7 +90,7 @@ export class Queue<Value = Buffer, Key = Buffer> {
     this.#sent = context.sent ?? new SentRecords();
     this.#barrier = new AcceptBarrier(this.#sent, (claim, error) => this.#settled(claim, error));
     this.#ended.promise.catch(() => undefined); // `run` and `close` report it
-    this.#cleanups = [onEnd];
+    this.#cleanups = [onEnd, () => this.#series.stop()];
     this.#cleanups.push(onAbort(options.signal, (reason) => this.#end(reason)));
   }
 
@@ -186,6 +193,7 @@ export class Queue<Value = Buffer, Key = Buffer> {
         await this.#changed();
         continue;
       }
+      const askedMs = clock.monotonicMs();
       const response: ReceiveResponse | WalrusError = await this.#link.send(APIS.Receive, {
         group,
         topic,
@@ -198,18 +206,29 @@ export class Queue<Value = Buffer, Key = Buffer> {
       if (response instanceof WalrusError) {
         if (!response.retriable) throw response;
         this.#report(response);
+        this.#series.doubt();
         await sleep(clock, backOffMs(this.#world, failures));
       } else {
+        this.#series.mend((error) => this.#report(error));
         lacksSlots = response.lacksSlots === true;
-        if (response.deliveries.length > 0) await this.#take(response, handler);
+        if (response.deliveries.length > 0) await this.#take(response, askedMs, handler);
       }
     }
   }
 
-  async #take(response: ReceiveResponse, handler: JobHandler<Value, Key>): Promise<void> {
+  async #take(
+    response: ReceiveResponse,
+    askedMs: number,
+    handler: JobHandler<Value, Key>,
+  ): Promise<void> {
     this.#link.prefer(response.nodeId);
-    this.#acks.lockDurationMs = response.lockDurationMs;
-    const claims = claimsOf(this.#world, this.#options, response);
+    const claims = claimsOf(this.#world, this.#options, response, askedMs);
+    // After a long poll or a slow response the locks are probably fresh, and after a freeze they
+    // are gone. Only the node can tell which.
+    if (claims[0]?.needsRenewal(this.#world.clock.monotonicMs()) === true) {
+      for (const claim of claims) this.#acks.renew(claim);
+      await this.#acks.flush();
+    }
     if (claims[0]?.isSuspect === true) await this.#runAlone(claims[0], handler);
     else this.#start(claims, handler);
   }
@@ -227,7 +246,6 @@ export class Queue<Value = Buffer, Key = Buffer> {
     await this.#waitUntil(() => this.#busyCount === 1);
     await this.#acks.flush();
     this.#running.delete(claim);
-    if (claim.isLost) return;
     this.#start([claim], handler);
     await this.#waitUntil(() => !this.#running.has(claim) && !this.#barrier.claims.has(claim));
   }
@@ -248,8 +266,13 @@ export class Queue<Value = Buffer, Key = Buffer> {
     while (this.#state === 'Running') {
       const claim = this.#prefetched.shift();
       if (claim === undefined) return;
-      this.#running.add(claim);
       const startMs = this.#world.clock.monotonicMs();
+      if (!this.#holdsLock(claim, startMs)) {
+        this.#finish(claim, 'return');
+        this.#wake?.();
+        continue;
+      }
+      this.#running.add(claim);
       let failure: string | null = null;
       let isSendFailure = false;
       claim.earlierFailure = this.#sent.lastFailure;
@@ -310,40 +333,51 @@ export class Queue<Value = Buffer, Key = Buffer> {
   }
 
   #runJob(claim: Claim, handler: JobHandler<Value, Key>): unknown {
-    const job = jobOf(claim, this.#options);
-    if (!(job instanceof Promise)) return handler(job);
+    const occurrence = occurrenceOf(claim.record);
+    const job = occurrence === null ? jobOf(claim, this.#options) : this.#admit(claim, occurrence);
+    if (!(job instanceof Promise)) return traceJob(this.#world, this.#options, job, handler);
     return job.then((ready) => {
-      // The lock may have been lost, or the worker aborted, while the deserializer ran.
+      if (ready === null) return undefined;
+      // The lock may have been lost, or the worker aborted, while the job was prepared.
+      this.#holdsLock(claim, this.#world.clock.monotonicMs());
       claim.controller.signal.throwIfAborted();
-      return handler(ready);
+      return traceJob(this.#world, this.#options, ready, handler);
     });
+  }
+
+  async #admit(claim: Claim, occurrence: Occurrence): Promise<Job<Value, Key> | null> {
+    const onError = (error: unknown): void => this.#report(error, claim);
+    const isAdmitted = await this.#series.admit(claim, occurrence, onError);
+    return isAdmitted ? recurringJobOf(claim, occurrence) : null;
   }
 
   #tick(): void {
     const nowMs = this.#world.clock.monotonicMs();
-    const { lockDurationMs } = this.#acks;
     this.#timer = this.#world.clock.setTimer(TICK_MS, () => this.#tick());
     this.#endedCounts = [0, this.#endedCounts[0]];
     this.#giveBack(nowMs - PREFETCHED_MS_MAX);
-    for (const claim of this.#heldClaims) {
-      if (claim.isLost || claim.hasEnded) continue;
-      if (nowMs - claim.lockedMs >= lockDurationMs) this.#lose(claim);
-      else if (nowMs - claim.renewedMs >= RENEWAL_RATIO * lockDurationMs) {
-        claim.renewedMs = nowMs;
-        this.#acks.add(claim, 'renew');
-      }
+    for (const claim of [...this.#heldClaims, ...this.#prefetched]) {
+      if (!claim.hasEnded && this.#holdsLock(claim, nowMs) && claim.needsRenewal(nowMs))
+        this.#acks.renew(claim);
     }
+  }
+
+  /** Gives a job up if its lock may have expired. */
+  #holdsLock(claim: Claim, nowMs: number): boolean {
+    if (claim.mayHaveExpired(nowMs)) this.#lose(claim);
+    return !claim.isLost;
   }
 
   /** Returns the prefetched jobs that arrived before a time. */
   #giveBack(beforeMs: number): void {
-    const count = this.#prefetched.findLastIndex(({ lockedMs }) => lockedMs < beforeMs) + 1;
+    const count = this.#prefetched.findLastIndex(({ arrivedMs }) => arrivedMs < beforeMs) + 1;
     for (const claim of this.#prefetched.splice(0, count)) this.#finish(claim, 'return');
   }
 
   #lose(claim: Claim): void {
     if (claim.isLost) return;
     claim.isLost = true;
+    this.#series.doubt();
     const { topic, partition, offset } = claim.record;
     const error = new WalrusError(
       'FENCED',

@@ -19,6 +19,7 @@ import { checkGroupName } from '../../protocol/topicName.ts';
 import { type AbortOptions, SIGNAL } from '../abort.ts';
 import { DESERIALIZER, type Deserializers } from '../serializers.ts';
 import type { JobPlace } from './job.ts';
+import type { Schedule } from './recurring/schedule.ts';
 
 /** Configs of a queue under their Kafka names. null restores the default. */
 export type QueueConfigs = {
@@ -39,6 +40,11 @@ export interface QueueOptions<Value = Buffer, Key = Buffer>
    * runs each job at its `runAtMs`, unless a later record with its key replaces it.
    */
   readonly mode?: QueueMode;
+  /**
+   * Jobs that run on a schedule, by name. The handler gets each run with `job.recurrence`. It needs
+   * the mode `scheduled`, and the right to write the topic.
+   */
+  readonly recurring?: Readonly<Record<string, Schedule>>;
   /** Sets the group's dead-letter topic, and creates it if needed. */
   readonly deadLetterTopic?: string;
   /**
@@ -65,6 +71,7 @@ const OPTIONS: OptionsOf<QueueOptions<unknown, unknown>> = {
     concurrency: CONCURRENCY,
     jobTimeoutMs: wholeNumber(1, TIMEOUT_MS_MAX),
     mode: MODE,
+    recurring: OBJECT,
     deadLetterTopic: NON_EMPTY_STRING,
     configs: OBJECT,
     onError: FUNCTION,
@@ -78,6 +85,11 @@ const OPTIONS: OptionsOf<QueueOptions<unknown, unknown>> = {
 export function checkQueueOptions(options: QueueOptions): QueueOptions {
   const checked = checkOptions<QueueOptions>(OPTIONS, options);
   checkGroupName(checked.group);
+  if (checked.recurring !== undefined && checked.mode !== 'scheduled')
+    throw new WalrusError(
+      'INVALID_CONFIG',
+      'Option "recurring" of queue() needs mode: "scheduled"',
+    );
   if (checked.deadLetterTopic !== checked.topic) return checked;
   throw new WalrusError(
     'INVALID_CONFIG',

@@ -3,7 +3,8 @@
  * prints.
  */
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
-import { execFile } from 'node:child_process';
+import { execFile, spawn } from 'node:child_process';
+import { once } from 'node:events';
 import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
@@ -55,6 +56,30 @@ test.each(examples().map((example, index) => [index + 1, example] as const))(
     );
     const { stdout } = await promisify(execFile)(process.execPath, [file], { cwd: folder });
     expect(stdout).toBe(output);
+  },
+  TEST_MS_MAX,
+);
+
+test(
+  'the first example of docs/bullmq.md exits with 0 on SIGTERM, even if a job outlasts its timeout',
+  async () => {
+    const text = fs.readFileSync(path.join(ROOT, 'docs', 'bullmq.md'), 'utf8');
+    const [, source = ''] = /```js\n([^]*?)```/.exec(text) ?? [];
+    const slowMail = `async function sendMail(_, { signal }) {
+      console.log('sending');
+      await (await import('node:timers/promises')).setTimeout(600_000, null, { signal });
+    }`;
+    const file = path.join(folder, 'bullmq.mjs');
+    const program = source
+      .replace('walrus-client', ENTRY)
+      .replace('127.0.0.1:9091', cluster.addresses[0]!)
+      .replaceAll(/[26]0_000/g, '100');
+    fs.writeFileSync(file, program + slowMail);
+    using worker = spawn(process.execPath, [file], { stdio: ['ignore', 'pipe', 'ignore'] });
+    const exit = once(worker, 'exit');
+    await Promise.race([once(worker.stdout, 'data'), exit]);
+    worker.kill('SIGTERM');
+    expect(await exit).toEqual([0, null]);
   },
   TEST_MS_MAX,
 );

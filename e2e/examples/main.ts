@@ -20,7 +20,7 @@ const BUN = `@oven/bun-linux-${process.arch === 'arm64' ? 'aarch64' : 'x64'}`;
 const DENO = `@deno/linux-${process.arch}-glibc`;
 const RUNTIMES = [`${BUN}@1.5.0`, `${DENO}@2.9.6`];
 /** Pins the tools' own dependencies. Advance it when a tool needs a newer version. */
-const PUBLISHED_BEFORE = '2026-12-30';
+const PUBLISHED_BEFORE = '2027-01-06';
 
 const SMOKE_TEST = `
 import assert from 'node:assert/strict';
@@ -61,7 +61,7 @@ function dependenciesOf(example: string): string[] {
 /** The project lies inside the tools' folder, so that all examples share one install of each. */
 async function install(folder: string): Promise<{ tools: string; project: string }> {
   const packages = [
-    ...['library', 'kafkajs', 'spool', 'outbox'].flatMap(dependenciesOf),
+    ...['library', 'kafkajs', 'spool', 'outbox', 'opentelemetry', 'nestjs'].flatMap(dependenciesOf),
     ...RUNTIMES,
   ];
   const tools = await installInProject(
@@ -111,7 +111,14 @@ async function main(folder: string): Promise<void> {
   await shell('cd library && npm test -- --maxWorkers=2');
   await shell('cd kafkajs && npm test -- --maxWorkers=2');
   await shell('cd spool && npm test');
-  for (const example of ['exactly-once', 'webhooks', 'reminders', 'outbox'])
+  for (const example of [
+    'exactly-once',
+    'webhooks',
+    'reminders',
+    'outbox',
+    'opentelemetry',
+    'nestjs',
+  ])
     await shell(`cd ${example} && npm test`);
   await shell('python3 -m venv venv && venv/bin/pip install -q -r python/requirements.txt');
   await shell('cd python && walrus dev --nodes 1 --topic readings:3 -- pytest -q');

@@ -4,6 +4,7 @@ import type { ProducerRecord } from '../../client/producer/producerRecord.ts';
 import type { JobHandler } from '../../client/queue/queue.ts';
 import type { QueueOptions } from '../../client/queue/queueOptions.ts';
 import { utf8 } from '../../client/serializers.ts';
+import type { SimProcess } from '../sim/simProcess.ts';
 import { QueueCluster } from './queueCluster.ts';
 
 type Options = Partial<QueueOptions<string, string>>;
@@ -46,8 +47,9 @@ export class JobCluster extends QueueCluster {
     };
   }
 
-  newClient(): Client {
-    const client = this.library({});
+  /** @param process - For a test that freezes or kills the client. */
+  newClient(process?: SimProcess): Client {
+    const client = this.library({}, undefined, process);
     this.#clients.push(client);
     return client;
   }

@@ -219,11 +219,11 @@ export class SecuredNode {
   }
 
   /** @param certificateName - undefined: without TLS. Until the next client connects. */
-  library(options: Partial<ClientOptions>, certificateName?: string): Client {
+  library(options: Partial<ClientOptions>, certificateName?: string, process?: SimProcess): Client {
     const world = {
-      clock: new SimClock(this.cluster.scheduler, new SimProcess(), this.clientWall),
+      clock: new SimClock(this.cluster.scheduler, process ?? new SimProcess(), this.clientWall),
       random: new SeededRandom(2),
-      network: this.#dial(certificateName).network(null),
+      network: this.#dial(certificateName).network(process ?? null),
       scram: math,
     };
     return new Client(world, { addresses: [this.#address], ...options });

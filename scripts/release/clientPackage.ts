@@ -41,7 +41,7 @@ export const CLIENT: Library = {
   entry: 'dist/client/index',
   description: 'The TypeScript client of the Walrus streaming platform',
   readme: README,
-  required: ['@exodus/bytes'],
+  required: ['@exodus/bytes', 'croner'],
   // Without them snappy and lz4 can only be read.
   optional: ['lz4-napi', 'snappy'],
   installedBytesMax: 12_000_000,
