@@ -23,6 +23,8 @@ export const FEATURES = {
   firstPartitionCounts: 11,
   /** A user's record says whether an operator has generated its password. */
   passwordOrigins: 11,
+  /** A queue stores which of its waiting jobs were abandoned twice. */
+  suspectJobs: 11,
 } as const;
 
 export type Feature = keyof typeof FEATURES;

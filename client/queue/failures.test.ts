@@ -49,13 +49,17 @@ test('a crash fails no job that has not run, even with one attempt', async () =>
 test('a last attempt does not starve behind prefetched jobs', async () => {
   const configs = { 'share.delivery.count.limit': 2, 'share.retry.backoff.ms': 200 };
   const { send, work } = await world.jobs({ concurrency: 2, configs });
-  await send(...values(2000));
+  await send(...values(101));
   const order: number[] = [];
   await work(async ({ offset, deliveryCount }) => {
     order.push(offset);
     await sleep(world.clock, 5);
     if (offset === 100 && deliveryCount === 1) throw new Error('Once.');
   });
+  // The worker is busy when the retry is due, and the jobs that arrive later stand behind it.
+  await send(...values(500));
+  await world.pass(1200);
+  await send(...values(1399));
   await world.pass(3000);
   expect(order.filter((offset) => offset === 100)).toHaveLength(2);
   expect(order.length).toBeLessThan(2000);

@@ -7,7 +7,7 @@ import { type ShareProgress, countRedrivable, startOffsetOf } from '../../state/
 import type { Metadata } from '../../state/types.ts';
 import { shareConfigsOf } from '../groups/groupConfigs.ts';
 import { isFullOfFailures } from './pendingLimit.ts';
-import { isLocked } from './shareWindow.ts';
+import { isLocked } from './storedRanges.ts';
 import { isMirrored } from '../../../base/cluster/mirrors.ts';
 
 /** For each cause. */

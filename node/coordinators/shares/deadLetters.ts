@@ -13,7 +13,7 @@ import type { ShareName } from '../../state/shares.ts';
 import type { DeadLetterUser } from '../groups/groupConfigs.ts';
 import { type ChunkRecord, batchesOf, recordsFrom } from './chunk.ts';
 import type { ShareLog } from './shareLog.ts';
-import type { HeldRange } from './heldRange.ts';
+import type { DeadStatus, HeldRange } from './jobStatus.ts';
 import type { ShareWindow } from './shareWindow.ts';
 
 type Context = ServerContext<'metadata'>;
@@ -25,7 +25,7 @@ const APPEND_TIMEOUT_MS = 10_000;
 
 export interface DeadRecord {
   readonly offset: number;
-  readonly range: HeldRange;
+  readonly range: HeldRange<DeadStatus>;
   /** undefined if it is not copied, or no longer in the log. */
   readonly record: ChunkRecord | undefined;
 }
@@ -125,10 +125,10 @@ function letterOf(
 ): Omit<NewRecord, 'timestampMs'> {
   // Kafka's words.
   const cause =
-    range.label === 'rejected'
+    range.status.cause === 'rejected'
       ? 'Offset rejected by client.'
       : 'Offset delivery count exceeded the threshold.';
-  const message = `${cause} ${range.reason}`.trim();
+  const message = `${cause} ${range.status.reason}`.trim();
   const values = { topic, partition, offset, group, deliveryCount: range.deliveryCount, message };
   const headers = Object.entries(values).map(([name, value]) => ({
     key: DEAD_LETTER_HEADER[name as keyof typeof values],

@@ -33,6 +33,11 @@ export class DeliveryDelay {
     return Math.floor(Math.min(atMs, segment.sealedAtMs ?? Infinity, readAtMs));
   }
 
+  /** The same for its place among the retries. It has not waited since before its segment. */
+  queuedAtMsOf(record: ChunkRecord, chunk: DeliveryChunk): number {
+    return Math.max(this.startMsOf(record, chunk), this.#segmentOf(record).openedAtMs);
+  }
+
   /**
    * Whether a record that is not due must wait apart from the log: it would hold up a later one, or
    * its delay would start again with each read.

@@ -9,7 +9,7 @@ import type { ShareProgress, WaitingJobs } from '../../state/shares.ts';
 import type { ChunkRecord } from './chunk.ts';
 import type { ShareRules } from './outcomes.ts';
 import type { ShareLog } from './shareLog.ts';
-import type { HeldRange } from './heldRange.ts';
+import type { HeldRange } from './jobStatus.ts';
 import type { ShareWindow } from './shareWindow.ts';
 import type { WaitingBudget } from './waitingBudget.ts';
 

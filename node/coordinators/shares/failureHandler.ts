@@ -4,10 +4,9 @@ import { asWalrusError } from '../../log/append/appender.ts';
 import type { ServerContext } from '../../server/serverContext.ts';
 import type { DeadLetterUser, ShareConfigs } from '../groups/groupConfigs.ts';
 import { type DeadLetters, type DeadRecord, deadRecordsOf } from './deadLetters.ts';
-import { BLOCKING } from './labels.ts';
 import type { ShareRules } from './outcomes.ts';
 import type { ShareLog } from './shareLog.ts';
-import type { HeldRange } from './heldRange.ts';
+import { type HeldRange, isDead } from './jobStatus.ts';
 import type { ShareWindow } from './shareWindow.ts';
 import type { ShareWriter } from './shareWriter.ts';
 
@@ -81,13 +80,17 @@ export class FailureHandler {
     if (deadLetters.permits(who, 'Read', writer.stored.topic)) return dead;
     const reason = `The record is withheld: ${String(who?.user)}, who set the dead-letter topic, may not read it.`;
     warn('dead letters lack their records', { reason });
-    return dead.map((each) => ({ ...each, record: undefined, range: { ...each.range, reason } }));
+    return dead.map(({ offset, range }) => ({
+      offset,
+      record: undefined,
+      range: { ...range, status: { ...range.status, reason } },
+    }));
   }
 }
 
 /** A failed job that an ordered queue keeps stays the head of its key. */
 function settled(range: HeldRange, blocksKey: boolean): HeldRange | null {
-  if (range.state !== 'Dead') return range; // it was redriven before its turn, which has come
+  if (!isDead(range)) return range; // it was redriven before its turn, which has come
   if (!blocksKey || range.key === undefined) return null;
-  return { ...range, state: 'Waiting', label: BLOCKING, dueMs: Infinity };
+  return { ...range, status: { type: 'Blocking' }, dueMs: Infinity };
 }

@@ -26,7 +26,8 @@ export class FailureNotes {
   add(dead: readonly DeadRecord[], failedAtMs: number, isKept: boolean): void {
     this.#failedCount += dead.length;
     for (const { offset, range } of isKept ? dead : []) {
-      const cause = range.label === 'rejected' ? 'Rejected.' : 'The delivery limit was reached.';
+      const cause =
+        range.status.cause === 'rejected' ? 'Rejected.' : 'The delivery limit was reached.';
       const reason = range.error ?? cause;
       this.#forgotten.delete(offset);
       this.#kept.push({ offset, deliveryCount: range.deliveryCount, failedAtMs, reason });

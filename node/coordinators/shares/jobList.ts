@@ -12,9 +12,11 @@ import type { ServerContext } from '../../server/serverContext.ts';
 import type { ShareProgress } from '../../state/shares.ts';
 import { shareConfigsOf } from '../groups/groupConfigs.ts';
 import type { ChunkRecord } from './chunk.ts';
+import { dueAtMsOf } from './jobStatus.ts';
 import type { QueueRouter } from './queueRouter.ts';
 import type { ShareReads } from './shareLog.ts';
-import { dueAtMsOf, stageOf } from './tally.ts';
+import { statusOf } from './storedRanges.ts';
+import { STAGES } from './tally.ts';
 
 const KEY_BYTES_MAX = 200;
 /** How long keys are read. The list is more important. */
@@ -58,10 +60,11 @@ async function jobsOf(
   const configs = shareConfigsOf(context.metadata.state, group);
   const ranges = pending
     .flat()
-    .filter((range) => stageOf(range) === state)
+    .filter((range) => STAGES[statusOf(range).type] === state)
     .map((range) => ({
       range,
-      atMs: state === 'running' ? (range.sinceMs ?? 0) : dueAtMsOf(range, configs),
+      atMs:
+        state === 'running' ? (range.sinceMs ?? 0) : dueAtMsOf(statusOf(range), configs.delayMs),
     }));
   let total = ranges.reduce((sum, { range }) => sum + range.count, 0);
   const common = { topic, partition, key: null, deliveryCount: 0, worker: '', error: '' };

@@ -2,7 +2,7 @@
  * Runs each key's jobs one at a time, in the order of the log (Q7).
  *
  * Of a key's unfinished jobs, at most two are pending: its head, which runs or retries, and the
- * next one, which is labelled BEHIND. That marker stands for all later records of the key below
+ * next one, whose status is Behind. That marker stands for all later records of the key below
  * `nextOffset`. The leader remembers their offsets. A new leader reads them from the log, and only
  * once a key needs them, so a key that is stuck costs a failover nothing.
  */
@@ -17,10 +17,9 @@ import {
   TURN_COUNT_MAX,
 } from './dispatcher.ts';
 import { hashKey, shortHashOf } from './keyHash.ts';
-import { BEHIND, NEW, PARKED } from './labels.ts';
 import { type ShareRules, putJoined, undelivered } from './outcomes.ts';
 import { END_CHECK_MS } from './shareLog.ts';
-import type { HeldRange } from './heldRange.ts';
+import type { HeldRange } from './jobStatus.ts';
 
 /** Scans at once, so that one which starts far back does not hold up the other keys. */
 const SCAN_COUNT_MAX = 4;
@@ -67,17 +66,11 @@ export class KeyOrder implements Dispatcher {
     for (const range of window.overlapping(0, Infinity))
       if (range.key !== undefined) this.#restore(range, this.#laneOf(range.key));
     for (const lane of this.#lanes.values()) if (lane.headCount === 0) this.#free.add(lane);
-    window.onSettled = ({ key = 0 }) => {
-      const lane = assertDefined(this.#lanes.get(key), 'A pending job has its lane');
-      assert(lane.headCount > 0, 'Only the head of a lane settles');
-      lane.headCount -= 1;
-      if (lane.headCount === 0) this.#free.add(lane);
-    };
   }
 
-  #restore({ from, label }: HeldRange, lane: Lane): void {
-    if (label === PARKED) lane.parked.push(from);
-    else if (label !== BEHIND) lane.headCount += 1;
+  #restore({ from, status }: HeldRange, lane: Lane): void {
+    if (status.type === 'Parked') lane.parked.push(from);
+    else if (status.type !== 'Behind') lane.headCount += 1;
     // After an interrupted write, the first marker stands for the others too.
     else if (lane.behind.length > 0) this.#host.window.edit(from, from + 1, () => []);
     else {
@@ -115,6 +108,7 @@ export class KeyOrder implements Dispatcher {
 
   dispatch({ wallMs }: ShareRules, allowance: Allowance): void {
     const sinceMs = Math.floor(wallMs);
+    for (const { key = 0 } of this.#host.window.takeSettled()) this.#endHead(key);
     for (const lane of this.#free) {
       if (allowance.readyCount <= 0) break;
       this.#free.delete(lane);
@@ -122,6 +116,13 @@ export class KeyOrder implements Dispatcher {
     }
     this.#startScans();
     this.#passNew(sinceMs, allowance);
+  }
+
+  #endHead(key: number): void {
+    const lane = assertDefined(this.#lanes.get(key), 'A pending job has its lane');
+    assert(lane.headCount > 0, 'Only the head of a lane settles');
+    lane.headCount -= 1;
+    if (lane.headCount === 0) this.#free.add(lane);
   }
 
   /** Gives a lane its next head. @returns whether it has one. */
@@ -136,7 +137,7 @@ export class KeyOrder implements Dispatcher {
       this.#lanes.delete(key);
       return false;
     } else if (this.#moveMarker(lane))
-      window.put({ ...undelivered(marker), key, label: NEW, retryAtMs: sinceMs });
+      window.put({ ...undelivered(marker, { type: 'New', sinceMs }), key });
     else return false;
     lane.headCount = 1;
     return true;
@@ -200,7 +201,7 @@ export class KeyOrder implements Dispatcher {
       return true;
     }
     allowance.readyCount -= 1;
-    const head = { ...undelivered(record.offset), label: NEW, retryAtMs: sinceMs };
+    const head = undelivered(record.offset, { type: 'New', sinceMs });
     if (key === undefined) putJoined(window, head);
     else {
       window.put({ ...head, key });
@@ -275,7 +276,7 @@ export class KeyOrder implements Dispatcher {
       window.edit(offset, offset + 1, () => null);
       return false;
     }
-    window.put({ ...undelivered(offset), key: lane.key, label: PARKED, dueMs: Infinity });
+    window.put({ ...undelivered(offset, { type: 'Parked' }), key: lane.key, dueMs: Infinity });
     lane.parked.push(offset);
     if (lane.headCount === 0) this.#free.add(lane);
     return false;
@@ -300,5 +301,5 @@ function markerOf({ behind, first }: Lane): number {
 }
 
 function markerAt(offset: number, { key }: Lane): HeldRange {
-  return { ...undelivered(offset), key, label: BEHIND, dueMs: Infinity };
+  return { ...undelivered(offset, { type: 'Behind' }), key, dueMs: Infinity };
 }

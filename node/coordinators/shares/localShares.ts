@@ -341,7 +341,10 @@ export class LocalShares {
     for (const name of this.#services.context.metadata.state.shares.ofGroup(group)) {
       const partition = this.#loaded.get(shareKey(name));
       if (partition?.isCurrent === true)
-        partition.release(({ label }) => label === lockId, 'The consumer closed its session.');
+        partition.release(
+          ({ status }) => status.type === 'InSession' && status.lockId === lockId,
+          'The consumer closed its session.',
+        );
     }
   }
 

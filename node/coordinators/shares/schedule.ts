@@ -18,10 +18,9 @@ import {
 } from './dispatcher.ts';
 import { JobIndex, NO_SLOT } from './jobIndex.ts';
 import { type KeyHash, hashKey, shortHashOf } from './keyHash.ts';
-import { NEW, SCHEDULED } from './labels.ts';
 import { LogFollower } from './logFollower.ts';
 import { type ShareRules, putJoined, undelivered } from './outcomes.ts';
-import type { HeldRange } from './heldRange.ts';
+import { type HeldRange, isWaiting } from './jobStatus.ts';
 
 export class Schedule implements Dispatcher {
   readonly #host: DispatcherHost;
@@ -42,7 +41,7 @@ export class Schedule implements Dispatcher {
   #budgetCount = 0;
 
   constructor(host: DispatcherHost) {
-    const { stored, window, random } = host;
+    const { stored, random } = host;
     const { nextOffset, waiting } = stored;
     this.#host = host;
     this.#index = new JobIndex(random.uint32());
@@ -54,12 +53,13 @@ export class Schedule implements Dispatcher {
     this.#follower = new LogFollower(host, this.#indexedTo, (records, to) =>
       this.#indexAll(records, to),
     );
-    window.onSettled = ({ from }) => {
-      const slot = this.#pending.get(from);
-      if (slot !== undefined) this.#index.delete(slot);
-      this.#pending.delete(from);
-      this.#replaced.delete(from);
-    };
+  }
+
+  #forget({ from }: HeldRange): void {
+    const slot = this.#pending.get(from);
+    if (slot !== undefined) this.#index.delete(slot);
+    this.#pending.delete(from);
+    this.#replaced.delete(from);
   }
 
   /** Before the whole log is read, a cancellation could be missed. */
@@ -108,9 +108,7 @@ export class Schedule implements Dispatcher {
     if (!wasPending) return;
     this.#pending.delete(offset);
     this.#replaced.add(offset);
-    this.#host.window.edit(offset, offset + 1, (range) =>
-      range.state === 'Waiting' ? null : range,
-    );
+    this.#host.window.edit(offset, offset + 1, (range) => (isWaiting(range) ? null : range));
   }
 
   #delete(slot: number): void {
@@ -149,6 +147,7 @@ export class Schedule implements Dispatcher {
   dispatch(rules: ShareRules, allowance: Allowance): void {
     const { budget, logStartOffset } = this.#host;
     const index = this.#index;
+    for (const range of this.#host.window.takeSettled()) this.#forget(range);
     if (this.#isOverflowing && budget.isAmple && !this.isReading) {
       this.#isOverflowing = false;
       this.#follower.rewind(this.#indexedTo);
@@ -188,7 +187,7 @@ export class Schedule implements Dispatcher {
       const range = this.#take(slot, rules);
       // A redrive can name any offset.
       if (this.#host.window.at(offset) === undefined) this.#host.window.revive(range);
-      else this.#host.window.onSettled(range);
+      else this.#forget(range);
     }
   }
 
@@ -225,12 +224,11 @@ export class Schedule implements Dispatcher {
     const key = index.keyOf(slot);
     if (key === null) index.delete(slot);
     else this.#keepReplaceable(slot);
-    if (atMs === 0) return { ...range, label: NEW, retryAtMs: Math.floor(wallMs) };
+    if (atMs === 0) return { ...range, status: { type: 'New', sinceMs: Math.floor(wallMs) } };
     const dueMs = atMs <= wallMs ? -Infinity : nowMs + atMs - wallMs;
     return {
       ...range,
-      label: SCHEDULED,
-      retryAtMs: atMs,
+      status: { type: 'Scheduled', atMs },
       dueMs,
       key: key ? shortHashOf(key) : undefined,
     };
@@ -240,7 +238,8 @@ export class Schedule implements Dispatcher {
   admits(range: HeldRange, record: ChunkRecord): boolean {
     const { window, context } = this.#host;
     const { offset } = record;
-    const atMs = range.deliveryCount === 0 && range.label === '' ? runAtMsOf(record) : 0;
+    const atMs =
+      range.deliveryCount === 0 && range.status.type === 'Available' ? runAtMsOf(record) : 0;
     const waitMs = atMs - context.clock.wallMs();
     if (this.#replaced.has(offset)) window.edit(offset, offset + 1, () => null);
     else if (waitMs > 0) {
@@ -248,8 +247,7 @@ export class Schedule implements Dispatcher {
       window.put({
         ...undelivered(offset),
         key: range.key,
-        label: SCHEDULED,
-        retryAtMs: atMs,
+        status: { type: 'Scheduled', atMs },
         dueMs,
       });
     } else return true;

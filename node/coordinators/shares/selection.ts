@@ -1,26 +1,20 @@
 /**
- * Chooses the records of one delivery: pending ones that are due first, then new ones. It settles
- * gaps on the way (Q2).
+ * Chooses the records of one delivery: a suspect alone, or else pending and new ones by how long
+ * they have been ready. It settles gaps on the way (Q2).
  */
 import { RUN_AT_HEADER, runAtMsOf } from '../../../protocol/jobTime.ts';
 import { type DeliveryChunk, type ChunkRecord, addedBytesOf, recordsFrom } from './chunk.ts';
 import type { DeliveryDelay } from './deliveryDelay.ts';
 import type { OpenDemand } from './demand.ts';
 import type { Dispatcher } from './dispatcher.ts';
-import { DELAYED, NEW, SCHEDULED } from './labels.ts';
-import {
-  type ShareRules,
-  deliverySizeMax,
-  failed,
-  isSuspect,
-  putJoined,
-  undelivered,
-} from './outcomes.ts';
+import type { Cohort } from './dueRanges.ts';
+import { type ShareRules, deliverySizeMax, failed, putJoined, undelivered } from './outcomes.ts';
 import { AHEAD_COUNT_MAX, type ShareLog } from './shareLog.ts';
-import type { HeldRange } from './heldRange.ts';
+import type { HeldRange } from './jobStatus.ts';
 import type { ShareWindow } from './shareWindow.ts';
 import type { SortedRanges } from './sortedRanges.ts';
 import { ownFailure } from './storedErrors.ts';
+import { maySuspectStart } from './suspects.ts';
 
 /** What a selection needs of its share partition. */
 export interface SelectionSource {
@@ -32,10 +26,11 @@ export interface SelectionSource {
   readonly dispatcher: Dispatcher | null;
   /** How many more records may become pending. */
   readonly newCountMax: number;
+  readonly runsSuspectElsewhere: () => boolean;
 }
 
 /** What a lock takes over from the range that waited. */
-type History = Pick<HeldRange, 'deliveryCount' | 'key' | 'error'>;
+type History = Pick<HeldRange, 'deliveryCount' | 'key' | 'error' | 'suspicion'>;
 
 /** Consecutive records to lock. */
 interface Run extends History {
@@ -43,31 +38,38 @@ interface Run extends History {
   count: number;
 }
 
-const NO_HISTORY: History = { deliveryCount: 0 };
+const NO_HISTORY: History = { deliveryCount: 0, suspicion: 'none' };
 
 /** Unless the demand is one record, lock them in the same turn: the window may have passed them. */
 export class Selection {
   /** Both are in order of their offsets. */
   readonly records: ChunkRecord[] = [];
   readonly runs: Run[] = [];
-  /** Whether its one record may have killed a worker. */
-  isAlone = false;
   /** When a record that is held back becomes available. */
   dueMs = Infinity;
   readonly #source: SelectionSource;
   readonly #demand: OpenDemand;
+  /** The next new record, and how many more may become pending. */
+  #newOffset: number;
+  #newCountLeft: number;
 
   constructor(source: SelectionSource, demand: OpenDemand) {
-    const { window, rules, dispatcher } = source;
+    const { window, rules, dispatcher, newCountMax } = source;
     this.#source = source;
     this.#demand = demand;
+    this.#newOffset = window.nextOffset;
+    this.#newCountLeft = newCountMax;
     if (rules.configs.isPaused || dispatcher?.isLoaded === false) return;
     this.dueMs = window.due.advance(rules);
-    this.#addDue(window.due.abandoned);
-    const abandonedCount = this.records.length;
-    this.#addDue(window.due.others);
-    if (dispatcher === null && !this.#isHeadWaiting()) this.#addNew();
-    if (abandonedCount === 0) return;
+    if (!window.due.suspects.isEmpty) this.#addDue(window.due.suspects);
+    let hasNew = dispatcher === null && !this.#isHeadWaiting();
+    const first = window.due.nextCohort();
+    for (let cohort = first; cohort !== undefined; cohort = window.due.nextCohort(cohort)) {
+      hasNew &&= this.#addNew(cohort.from);
+      if (!this.#addDue(cohort.ranges, cohort)) break;
+    }
+    if (hasNew) this.#addNew(Infinity);
+    if (first === undefined) return;
     this.records.sort((a, b) => a.offset - b.offset);
     this.runs.sort((a, b) => a.from - b.from);
   }
@@ -78,10 +80,18 @@ export class Selection {
     return Math.min(rules.configs.lockCountMax - lockedCount, this.#demand.records);
   }
 
-  /** Takes ranges until one cannot go. That one goes first in a later delivery. */
-  #addDue(due: SortedRanges<HeldRange>): void {
-    for (let range = due.firstAfter(0); range !== undefined && this.#addRange(range, due);)
-      range = due.firstAfter(range.from + range.count);
+  /**
+   * Takes ranges until one cannot go. That one goes first in a later delivery.
+   * @returns whether it has passed them all.
+   */
+  #addDue(due: SortedRanges<HeldRange>, cohort?: Cohort): boolean {
+    let range = due.firstAfter(0);
+    for (; range !== undefined; range = due.firstAfter(range.from + range.count)) {
+      if (range.suspicion === 'suspect' && !this.#maySuspectGo(range)) return false;
+      if (this.#isEarly(range)) continue;
+      if (!this.#addRecords(range, due, cohort)) return false;
+    }
+    return true;
   }
 
   #isDelayOver(startMs: number): boolean {
@@ -92,24 +102,18 @@ export class Selection {
   }
 
   /** @returns whether later ranges may follow. */
-  #addRange(range: HeldRange, due: SortedRanges<HeldRange>): boolean {
-    const isAlone = isSuspect(range, this.#source.rules.configs);
-    if (isAlone && !this.#maySuspectGo(range)) return false;
-    if (this.#isEarly(range)) return true;
-    return this.#addRecords(range, due, isAlone);
-  }
-
-  #addRecords(range: HeldRange, due: SortedRanges<HeldRange>, isAlone: boolean): boolean {
+  #addRecords(range: HeldRange, due: SortedRanges<HeldRange>, cohort?: Cohort): boolean {
     const { window, log } = this.#source;
     const end = range.from + range.count;
     for (let at = range.from; at < end;) {
       if (this.#freeCount <= 0) return false;
       const from = at;
-      const chunk = log.chunkAt(at, 'retry', this.#demand.reads, () => offsetsIn(due, from));
+      const wanted = (): number[] => this.#nextOffsets(from, due, cohort);
+      const chunk = log.chunkAt(at, 'retry', this.#demand.reads, wanted);
       if (chunk === undefined) return false;
       const [record] = recordsFrom(chunk, at, 1);
       if (record?.offset === at) {
-        if (this.#admits(range, record) && !this.#add(record, range, isAlone)) return false;
+        if (this.#admits(range, record) && !this.#add(record, range)) return false;
         at += 1;
         continue;
       }
@@ -121,18 +125,31 @@ export class Selection {
     return true;
   }
 
+  /** The offsets that are next in line, from one on, sorted. */
+  #nextOffsets(from: number, due: SortedRanges<HeldRange>, cohort?: Cohort): number[] {
+    const line = this.#source.window.due;
+    const offsets = offsetsIn(due, from, AHEAD_COUNT_MAX);
+    let later = cohort && line.nextCohort(cohort);
+    for (let count = 0; later !== undefined && count < AHEAD_COUNT_MAX; count += 1) {
+      offsets.push(...offsetsIn(later.ranges, 0, AHEAD_COUNT_MAX - offsets.length));
+      later = line.nextCohort(later);
+    }
+    return offsets.sort((a, b) => a - b);
+  }
+
   /** The wall clock may have been put back since a scheduled job became due. It waits again. */
   #isEarly(range: HeldRange): boolean {
     const { window, rules } = this.#source;
-    if (range.label !== SCHEDULED || range.retryAtMs <= rules.wallMs) return false;
-    const dueMs = rules.nowMs + range.retryAtMs - rules.wallMs;
+    const { status } = range;
+    if (status.type !== 'Scheduled' || status.atMs <= rules.wallMs) return false;
+    const dueMs = rules.nowMs + status.atMs - rules.wallMs;
     window.put({ ...range, dueMs });
     this.dueMs = Math.min(this.dueMs, dueMs);
     return true;
   }
 
   #admits(range: HeldRange, record: ChunkRecord): boolean {
-    if (range.label === NEW && this.#failsForTime(record, range)) return false;
+    if (range.status.type === 'New' && this.#failsForTime(record, range)) return false;
     return this.#source.dispatcher?.admits(range, record) ?? true;
   }
 
@@ -149,15 +166,10 @@ export class Selection {
     return true;
   }
 
-  /** A worker may run several deliveries at once, so last attempts also wait for each other. */
-  #maySuspectGo({ deliveryCount }: HeldRange): boolean {
-    const { window, rules } = this.#source;
-    const { deliveryCountMax } = rules.configs;
+  #maySuspectGo(range: HeldRange): boolean {
+    const { window, rules, runsSuspectElsewhere } = this.#source;
     if (this.#demand.takenCount > 0) return false;
-    if (deliveryCount + 1 < deliveryCountMax) return true;
-    return ![...window.locked].some(
-      (range) => range.isAlone === true && range.deliveryCount >= deliveryCountMax,
-    );
+    return maySuspectStart(range, window, rules) && !runsSuspectElsewhere();
   }
 
   /** A record that is known to be delayed is not read again just to see that. */
@@ -171,21 +183,28 @@ export class Selection {
     );
   }
 
-  #addNew(): void {
-    const { window, log, newCountMax } = this.#source;
-    let at = window.nextOffset;
-    let leftCount = newCountMax;
+  /**
+   * Takes the new records that were ready before a time.
+   * @returns whether it has stopped at one that was not.
+   */
+  #addNew(beforeMs: number): boolean {
+    const { window, log, rules, delay } = this.#source;
+    const queuedBeforeMs = beforeMs - rules.configs.delayMs;
     for (;;) {
-      const wanted = Math.min(this.#freeCount, leftCount);
+      const at = this.#newOffset;
+      const wanted = Math.min(this.#freeCount, this.#newCountLeft);
       const chunk = wanted > 0 ? log.chunkAt(at, 'new', this.#demand.reads) : undefined;
-      if (chunk === undefined) return;
+      if (chunk === undefined) return false;
       const records = recordsFrom(chunk, at, wanted);
       const gapEnd = records[0]?.offset ?? chunk.to;
       if (at === window.nextOffset && gapEnd > at) window.nextOffset = gapEnd;
-      if (!records.every((record) => this.#pass(record, chunk))) return;
-      leftCount -= records.length;
-      const last = records.at(-1);
-      at = last === undefined ? chunk.to : last.offset + 1;
+      this.#newOffset = gapEnd;
+      for (const record of records) {
+        if (beforeMs < Infinity && delay.queuedAtMsOf(record, chunk) >= queuedBeforeMs) return true;
+        if (!this.#pass(record, chunk)) return false;
+        this.#newCountLeft -= 1;
+        this.#newOffset = record.offset + 1;
+      }
     }
   }
 
@@ -194,12 +213,12 @@ export class Selection {
     const { window, log, rules, delay } = this.#source;
     if (record.headersAt !== 0 && this.#failsForTime(record, NO_HISTORY)) return true;
     const startMs = rules.configs.delayMs === 0 ? -Infinity : delay.startMsOf(record, chunk);
-    if (this.#isDelayOver(startMs)) return this.#add(record, NO_HISTORY, false);
+    if (this.#isDelayOver(startMs)) return this.#add(record, NO_HISTORY);
     if (!delay.isOutOfOrder(record, chunk, log.chunkAt(chunk.to, 'new', this.#demand.reads))) {
       window.delayedHead = { offset: record.offset, startMs };
       return false;
     }
-    putJoined(window, { ...undelivered(record.offset), label: DELAYED, retryAtMs: startMs });
+    putJoined(window, undelivered(record.offset, { type: 'Delayed', startMs }));
     return true;
   }
 
@@ -215,30 +234,30 @@ export class Selection {
   }
 
   /** @returns whether the record fits. */
-  #add(record: ChunkRecord, history: History, isAlone: boolean): boolean {
-    const { key, error } = history;
+  #add(record: ChunkRecord, history: History): boolean {
+    const { key, error, suspicion } = history;
     const deliveryCount = history.deliveryCount + 1;
-    const countMax = this.#sizeMax(deliveryCount, isAlone);
+    const countMax = this.#sizeMax(deliveryCount, suspicion === 'suspect');
     if (this.#demand.takenCount >= countMax) {
       this.#demand.lacksSlots ||= this.#demand.freeSlots !== undefined;
       return false;
     }
     if (!this.#demand.take(addedBytesOf(record, this.records.at(-1)), countMax)) return false;
     const last = this.runs.at(-1);
-    const isAlike = last?.deliveryCount === deliveryCount && last.error === error;
+    const isAlike =
+      last?.deliveryCount === deliveryCount && last.error === error && last.suspicion === suspicion;
     if (isAlike && (key ?? last.key) === undefined && last.from + last.count === record.offset)
       last.count += 1;
-    else this.runs.push({ from: record.offset, count: 1, deliveryCount, key, error });
+    else this.runs.push({ from: record.offset, count: 1, deliveryCount, key, error, suspicion });
     this.records.push(record);
-    this.isAlone = isAlone;
     return true;
   }
 }
 
 /** The next offsets that are due. */
-function offsetsIn(due: SortedRanges<HeldRange>, from: number): number[] {
+function offsetsIn(due: SortedRanges<HeldRange>, from: number, countMax: number): number[] {
   const offsets: number[] = [];
-  for (let at = from; offsets.length < AHEAD_COUNT_MAX; at += 1) {
+  for (let at = from; offsets.length < countMax; at += 1) {
     const range = due.firstAfter(at);
     if (range === undefined) break;
     at = Math.max(at, range.from);

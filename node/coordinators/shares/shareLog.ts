@@ -193,6 +193,7 @@ export class ShareLog {
   #end = 0;
   #lastUsed: DeliveryChunk | null = null;
   #lastWanted = Infinity;
+  #lastMissed = -1;
   #moveCount = 0;
   #failureCount = 0;
   #isCommitted = false;
@@ -230,7 +231,7 @@ export class ShareLog {
 
   /**
    * Returns the chunk with an offset. If there is none, it starts a read, or defers that.
-   * @param wanted - Returns this offset and those that will be needed next, in order.
+   * @param wanted - Returns this offset and those that will be needed next, sorted.
    */
   chunkAt(
     from: number,
@@ -245,13 +246,20 @@ export class ShareLog {
     const untilMs = this.#pausedUntilMs.get(purpose) ?? -Infinity;
     if (context.clock.monotonicMs() < untilMs) wakeAt(untilMs);
     else if (allowance === undefined || from >= this.#end || this.#admits(purpose, allowance)) {
-      const offsets = wanted?.() ?? [];
+      const offsets = wanted === undefined ? [] : this.#toRead(from, wanted());
       const reading = this.#isScattered(offsets)
         ? this.#gather(offsets, purpose)
-        : this.#read(from, purpose);
+        : this.#read(offsets[0] ?? from, purpose);
       reading.catch((bug: unknown) => context.onBug(bug));
     }
     return undefined;
+  }
+
+  /** Earlier offsets could keep evicting each other, so a second read for one leaves them out. */
+  #toRead(from: number, wanted: readonly number[]): number[] {
+    const isRepeated = from === this.#lastMissed;
+    this.#lastMissed = from;
+    return wanted.filter((at) => at >= from || !(isRepeated || this.has(at)));
   }
 
   /** A lone offset is compared with the last one, since the jobs of one key come one by one. */

@@ -29,21 +29,18 @@ import type { Dispatcher } from './dispatcher.ts';
 import { type FailedSelection, resolveFailed } from './failedRecords.ts';
 import { FailureHandler } from './failureHandler.ts';
 import { HandoverPause } from './handoverPause.ts';
+import { failJob, requeueJob } from './jobActions.ts';
+import { type HeldRange, type RunningStatus, isBehindKey, isWaiting } from './jobStatus.ts';
 import { KeyOrder } from './keyOrder.ts';
-import { ABANDONED, isBehindKey, isBlocking, isRevoked } from './labels.ts';
 import {
   type ShareRules,
+  abandoned,
   afterOutcome,
   afterPartialOutcome,
-  failed,
+  endOfWait,
   holdsLock,
   interrupted,
-  lockEnd,
-  putJoined,
-  released,
   restoredRange,
-  revoked,
-  undelivered,
 } from './outcomes.ts';
 import { isFullOfFailures, pendingCountMaxOf } from './pendingLimit.ts';
 import { Schedule } from './schedule.ts';
@@ -51,11 +48,12 @@ import { Selection } from './selection.ts';
 import { shareLeaderOf } from './shareLeader.ts';
 import { type ReadAllowance, ShareLog, type ShareReads } from './shareLog.ts';
 import { type ShareStore, hasLockEnds, withLockEnds } from './shareStore.ts';
-import type { HeldRange } from './heldRange.ts';
-import { ShareWindow, isLocked } from './shareWindow.ts';
+import { ShareWindow } from './shareWindow.ts';
 import { ShareWriter } from './shareWriter.ts';
 import type { WaitingBudget } from './waitingBudget.ts';
 import { type Failure, ownFailure } from './storedErrors.ts';
+import { toStored } from './storedRanges.ts';
+import { runsSuspectElsewhere } from './suspects.ts';
 
 type Context = ServerContext<'bounds' | 'drain' | 'metadata' | 'self' | 'session' | 'storage'>;
 
@@ -125,7 +123,7 @@ export class SharePartition {
     this.#handover = new HandoverPause(context, this.name);
     const rules = this.#rules();
     const { mode, isCommitted } = rules.configs;
-    const pending = withLockEnds(stored, lockEnd(rules).retryAtMs);
+    const pending = withLockEnds(stored, endOfWait(rules.configs.lockMs, rules).untilMs);
     const window = (this.#window = new ShareWindow({ nextOffset, pending }, (each) =>
       restoredRange(each, rules, services.hasSession),
     ));
@@ -137,6 +135,7 @@ export class SharePartition {
       store,
       window,
       clock: context.clock,
+      encode: (range) => toStored(range, this.#metadata),
       waiting: () => this.dispatcher?.waiting,
       onEnd: (isStored) => (isStored ? this.#continue() : this.close()),
     }));
@@ -209,19 +208,20 @@ export class SharePartition {
     assert(!this.#isClosed, 'A closed share partition locks nothing');
     if (state === 'InSession' && this.#handover.isPaused) return null;
     const rules = this.#rules();
-    const { runs, records, isAlone } = this.#select(demand, rules);
+    const { runs, records } = this.#select(demand, rules);
     if (records.length === 0) return null;
-    const { dueMs, retryAtMs } = lockEnd(rules);
-    const label = isAlone && state === 'Locked' ? lockId + ALONE_SUFFIX : lockId;
-    const lock = { state, label, retryAtMs, dueMs, isAlone, reason: '', worker };
-    for (const run of runs)
-      this.#window.lock({ ...run, ...lock, sinceMs: Math.floor(rules.wallMs) });
+    const { dueMs, untilMs } = endOfWait(rules.configs.lockMs, rules);
+    const isAlone = runs[0]?.suspicion === 'suspect' && state === 'Locked';
+    const status = { type: state, lockId: isAlone ? lockId + ALONE_SUFFIX : lockId, untilMs };
+    const lock = { status, dueMs, worker, sinceMs: Math.floor(rules.wallMs) };
+    for (const run of runs) this.#window.lock({ ...run, ...lock });
     const { Locked, InSession } = this.#window.counts;
     assert(Locked + InSession <= rules.configs.lockCountMax, 'A delivery keeps the lock limit');
     this.#lockEndMs = Math.min(this.#lockEndMs, dueMs);
     this.#tickAt(state === 'InSession' ? rules.nowMs + HANDOVER_CHECK_MS : dueMs);
     const ranges = runs.map(({ from, count, deliveryCount }) => ({ from, count, deliveryCount }));
-    return { partition: this.name.partition, ranges, batches: batchesOf(records), lockId: label };
+    const { partition } = this.name;
+    return { partition, ranges, batches: batchesOf(records), lockId: status.lockId };
   }
 
   /** How many more records may become pending. */
@@ -239,7 +239,15 @@ export class SharePartition {
     const { log, dispatcher } = this;
     const delay = new DeliveryDelay(this.#metadata, this.name);
     const selection = new Selection(
-      { window: this.#window, log, rules, newCountMax: this.#newCountMax, delay, dispatcher },
+      {
+        window: this.#window,
+        log,
+        rules,
+        newCountMax: this.#newCountMax,
+        delay,
+        dispatcher,
+        runsSuspectElsewhere: () => runsSuspectElsewhere(this.#metadata, this.name, rules.wallMs),
+      },
       demand,
     );
     if (this.#window.hasChanges) void this.storeSoon();
@@ -253,7 +261,7 @@ export class SharePartition {
     const rules = this.#rules();
     this.#followRetention(rules);
     window.due.advance(rules);
-    const readyCount = READY_COUNT_MAX - Math.max(window.due.count, window.revivedCount);
+    const readyCount = READY_COUNT_MAX - Math.max(window.due.newCount, window.revivedCount);
     this.dispatcher.dispatch(rules, { newCount: this.#newCountMax, readyCount });
     if (this.#writer.hasChanges) void this.store();
   }
@@ -262,7 +270,7 @@ export class SharePartition {
   #followRetention({ configs }: ShareRules): void {
     const window = this.#window;
     const start = this.#logStartOffset;
-    const isLost = (range: HeldRange): boolean => range.state === 'Waiting' && !isBehindKey(range);
+    const isLost = (range: HeldRange): boolean => isWaiting(range) && !isBehindKey(range);
     if (window.nextOffset < start || window.overlapping(0, start).some(isLost)) {
       this.#services.context.bounds.note('JobRetention');
       this.#warn('records were deleted before their queue had finished them', {});
@@ -296,39 +304,20 @@ export class SharePartition {
       window.edit(ack.from, ack.from + ack.count, (range) => apply(range, ack, rules));
     }
     // A renewal shortens a lock if the config has.
-    this.#lockEndMs = Math.min(this.#lockEndMs, lockEnd(rules).dueMs);
+    this.#lockEndMs = Math.min(this.#lockEndMs, rules.nowMs + rules.configs.lockMs);
     this.#wake();
     return lost;
   }
 
-  /** @returns whether the record will be delivered. One that is dead must settle first. */
-  #requeue(from: number): boolean {
-    const window = this.#window;
-    if (from >= window.nextOffset) return true;
-    const pending = window.at(from);
-    if (pending === undefined) {
-      if (this.#freeCount <= 0) return false;
-      putJoined(window, undelivered(from));
-    } else if (isBlocking(pending)) window.put({ ...undelivered(from), key: pending.key });
-    return pending === undefined || (pending.state !== 'Dead' && !isRevoked(pending));
+  #requeue(offset: number): boolean {
+    return requeueJob(this.#window, offset, this.#freeCount > 0);
   }
 
-  /**
-   * Fails a job that runs, retries or is due. The result may be sent only after `store`.
-   * In an ordered queue, a running job stays its key's head until its worker has stopped (Q7).
-   * @returns within how many ms it fails; 0 if it has, now or before; null if it is no such job.
-   */
+  /** As `failJob`. The result may be sent only after `store`. */
   fail(offset: number, failure: Failure): number | null {
-    const range = this.#window.at(offset);
-    if (range === undefined || isBehindKey(range)) return null;
-    const { configs, nowMs } = this.#rules();
-    const holdsKey = configs.mode === 'ordered' && range.key !== undefined && isLocked(range);
-    if (range.state !== 'Dead' && !isBlocking(range) && !isRevoked(range))
-      this.#window.edit(offset, offset + 1, (part) =>
-        holdsKey ? revoked(part, failure) : failed(part, 'rejected', failure),
-      );
+    const withinMs = failJob(this.#window, offset, failure, this.#rules());
     this.#wake();
-    return holdsKey ? Math.max(1, Math.ceil(range.dueMs - nowMs)) : 0;
+    return withinMs;
   }
 
   /** Redrives or discards failed records. The result may be sent only after `store`. */
@@ -342,20 +331,21 @@ export class SharePartition {
       notes: this.#writer.failures,
       requeue: (offset) => this.#requeue(offset),
       onDiscarded: ({ from, count }) =>
-        this.#window.edit(from, from + count, (range) => (isBlocking(range) ? null : range)),
+        this.#window.edit(from, from + count, (range) =>
+          range.status.type === 'Blocking' ? null : range,
+        ),
     });
     this.#wake();
     return result;
   }
 
   /** Releases the locks that meet a condition. */
-  release(isOver: (range: HeldRange) => boolean, reason: string): void {
+  release(isOver: (range: HeldRange<RunningStatus>) => boolean, reason: string): void {
     const over = [...this.#window.locked].filter(isOver);
     if (over.length === 0) return;
     const rules = this.#rules();
     for (const range of over)
-      for (const part of released(range, { ...ownFailure(reason), label: ABANDONED }, rules))
-        this.#window.put(part);
+      for (const part of abandoned(range, ownFailure(reason), rules)) this.#window.put(part);
     this.#wake();
     void this.store();
   }
@@ -441,7 +431,7 @@ export class SharePartition {
     bounds.note('RunningJobs');
     logger.log('warn', 'a leader moves before its jobs have finished', { ...this.name, jobCount });
     for (const range of [...window.locked])
-      if (range.state === 'InSession') window.put(interrupted(range));
+      if (range.status.type === 'InSession') window.put(interrupted(range));
     void this.store();
   }
 

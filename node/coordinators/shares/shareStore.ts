@@ -12,7 +12,7 @@ import type { PendingRange } from '../../state/pendingRanges.ts';
 import type { JobChanges, ShareProgress, ShareUpdate } from '../../state/shares.ts';
 import { hashKey } from './keyHash.ts';
 import { noteLengthOf } from './shareChanges.ts';
-import { isLocked } from './shareWindow.ts';
+import { isLocked } from './storedRanges.ts';
 
 type Context = ServerContext<'identity' | 'metadata' | 'self' | 'starvation'>;
 

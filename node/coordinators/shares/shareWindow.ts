@@ -5,7 +5,15 @@
 import { assert } from '../../../base/assert.ts';
 import type { PendingRange } from '../../state/pendingRanges.ts';
 import { DueRanges } from './dueRanges.ts';
-import type { HeldRange } from './heldRange.ts';
+import {
+  type DeadStatus,
+  type HeldRange,
+  type RunningStatus,
+  isDead,
+  isRunning,
+  isWaiting,
+  stateOf,
+} from './jobStatus.ts';
 import { SortedRanges } from './sortedRanges.ts';
 
 /** How a window has changed. */
@@ -19,11 +27,6 @@ export interface WindowChanges {
   readonly revived: readonly PendingRange[];
 }
 
-/** Whether a worker has the records. */
-export function isLocked({ state }: PendingRange): boolean {
-  return state === 'Locked' || state === 'InSession';
-}
-
 export class ShareWindow {
   nextOffset: number;
   /** The last new record that was not due, and when its delivery delay started. */
@@ -31,13 +34,12 @@ export class ShareWindow {
   /** Records by state. */
   readonly counts = { Waiting: 0, Locked: 0, InSession: 0, Dead: 0 };
   readonly due = new DueRanges();
-  readonly locked = new Set<HeldRange>();
-  readonly dead = new SortedRanges<HeldRange>();
-  /** Hears of each record with a key that settles. It must not change the window. */
-  onSettled: (range: HeldRange) => void = () => undefined;
+  readonly locked = new Set<HeldRange<RunningStatus>>();
+  readonly dead = new SortedRanges<HeldRange<DeadStatus>>();
   readonly #ranges = new SortedRanges<HeldRange>();
   readonly #changed = new Set<number>();
   readonly #revived: HeldRange[] = [];
+  readonly #settled: HeldRange[] = [];
   #takenOffset: number;
 
   /** @param restore - Takes over a stored range. */
@@ -49,7 +51,7 @@ export class ShareWindow {
     for (const stored of pending) {
       const range = restore(stored);
       this.#add(range);
-      if (range.state === stored.state) this.#changed.delete(range.from);
+      if (stateOf(range) === stored.state) this.#changed.delete(range.from);
     }
   }
 
@@ -95,7 +97,7 @@ export class ShareWindow {
       if (low > range.from) this.#add({ ...range, count: low - range.from });
       if (high < end) this.#add({ ...range, from: high, count: end - high });
       if (changed === null) {
-        if (part.key !== undefined) this.onSettled(part);
+        if (part.key !== undefined) this.#settled.push(part);
       } else if ('from' in changed) this.#add(changed);
       else for (const each of changed) this.#add(each);
     }
@@ -118,11 +120,10 @@ export class ShareWindow {
   }
 
   /** Locks records that wait, or were never delivered. */
-  lock(range: HeldRange): void {
-    assert(isLocked(range), 'A lock has a locked state');
-    assert(range.label !== '', 'A lock has an owner');
+  lock(range: HeldRange<RunningStatus>): void {
+    assert(range.status.lockId !== '', 'A lock has an owner');
     for (const each of this.overlapping(range.from, range.from + range.count)) {
-      assert(each.state === 'Waiting', 'A record has one lock at a time, and a dead one has none');
+      assert(isWaiting(each), 'A record has one lock at a time, and a dead one has none');
       assert(each.dueMs < Infinity, 'A record that waits for its key is not locked');
       assert(each.deliveryCount + 1 === range.deliveryCount, 'Each delivery counts once');
       assert(each.key === range.key, 'A lock keeps the key');
@@ -130,13 +131,18 @@ export class ShareWindow {
     this.put(range);
   }
 
-  /** Returns what has changed since the last call. */
-  takeChanges(): WindowChanges {
+  /** Returns the records with keys that have settled since the last call. */
+  takeSettled(): HeldRange[] {
+    return this.#settled.splice(0);
+  }
+
+  /** Returns what has changed since the last call, in its stored form. */
+  takeChanges(encode: (range: HeldRange) => PendingRange): WindowChanges {
     const offsets = [...this.#changed].sort((a, b) => a - b);
-    const pending: HeldRange[] = [];
+    const pending: PendingRange[] = [];
     for (const offset of offsets) {
       const range = this.#ranges.firstAfter(offset);
-      if (range?.from === offset) pending.push(range);
+      if (range?.from === offset) pending.push(encode(range));
     }
     assert(
       this.#ranges.firstAfter(this.nextOffset) === undefined,
@@ -144,25 +150,26 @@ export class ShareWindow {
     );
     this.#changed.clear();
     this.#takenOffset = this.nextOffset;
-    return { nextOffset: this.nextOffset, offsets, pending, revived: this.#revived.splice(0) };
+    const revived = this.#revived.splice(0).map(encode);
+    return { nextOffset: this.nextOffset, offsets, pending, revived };
   }
 
   #add(range: HeldRange): void {
     assert(range.key === undefined || range.count === 1, 'A range with a key has one record');
     this.#ranges.add(range);
     this.#changed.add(range.from);
-    this.counts[range.state] += range.count;
-    if (range.state === 'Waiting') this.due.add(range);
-    else if (range.state === 'Dead') this.dead.add(range);
-    else this.locked.add(range);
+    this.counts[stateOf(range)] += range.count;
+    if (isRunning(range)) this.locked.add(range);
+    else if (isDead(range)) this.dead.add(range);
+    else this.due.add(range);
   }
 
   #delete(range: HeldRange): void {
     this.#ranges.delete(range);
     this.#changed.add(range.from);
-    this.counts[range.state] -= range.count;
-    if (range.state === 'Waiting') this.due.delete(range);
-    else if (range.state === 'Dead') this.dead.delete(range);
-    else this.locked.delete(range);
+    this.counts[stateOf(range)] -= range.count;
+    if (isRunning(range)) this.locked.delete(range);
+    else if (isDead(range)) this.dead.delete(range);
+    else this.due.delete(range);
   }
 }

@@ -1,8 +1,9 @@
 /** Stores the changes of one share partition: one write at a time, which those that wait share. */
 import type { Clock, Timer } from '../../../base/system/clock.ts';
-import { rangeWith } from '../../state/pendingRanges.ts';
+import { type PendingRange, rangeWith } from '../../state/pendingRanges.ts';
 import type { ShareProgress, WaitingJobs } from '../../state/shares.ts';
 import { FailureNotes, NO_FAILURES } from './failureNotes.ts';
+import type { HeldRange } from './jobStatus.ts';
 import { type Step, stepTowards } from './shareChanges.ts';
 import type { ShareStore } from './shareStore.ts';
 import type { ShareWindow, WindowChanges } from './shareWindow.ts';
@@ -16,6 +17,7 @@ interface WriterOptions {
   readonly store: ShareStore;
   readonly window: ShareWindow;
   readonly clock: Clock;
+  readonly encode: (range: HeldRange) => PendingRange;
   readonly waiting: () => WaitingJobs | undefined;
   /** Hears of the end of each write. After one has failed, all later ones do. */
   readonly onEnd: (isStored: boolean) => void;
@@ -79,12 +81,12 @@ export class ShareWriter {
   }
 
   async #write(): Promise<boolean> {
-    const { store, window, clock } = this.#options;
+    const { store, window, clock, encode } = this.#options;
     await new Promise<void>((resolve) => clock.defer(resolve));
     this.#isWritePlanned = false;
     const { group, topic, partition } = this.stored;
     const waiting = (this.#waiting = this.#options.waiting());
-    let changes = window.takeChanges();
+    let changes = window.takeChanges(encode);
     const { forgotten, forgottenRanges, ...failed } = this.failures.take(this.stored);
     const rangesLeft = [...forgottenRanges];
     // A record is kept before it settles, and pending again before it is forgotten.

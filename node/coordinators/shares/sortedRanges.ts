@@ -9,6 +9,10 @@ export class SortedRanges<Range extends OffsetRange> {
   /** None is empty. */
   readonly #pages: Range[][] = [];
 
+  get isEmpty(): boolean {
+    return this.#pages.length === 0;
+  }
+
   /** The first range that ends after an offset. */
   firstAfter(offset: number): Range | undefined {
     const page = this.#pages[this.#pageAfter(offset)];

@@ -3,8 +3,8 @@ import type { QueuePartition } from '../../../protocol/client/queues.ts';
 import type { PendingRange } from '../../state/pendingRanges.ts';
 import type { ShareProgress } from '../../state/shares.ts';
 import type { ShareConfigs } from '../groups/groupConfigs.ts';
-import { DELAYED, NEW, SCHEDULED, isBehindKey, isBlocking } from './labels.ts';
-import { isLocked } from './shareWindow.ts';
+import { type JobStatus, dueAtMsOf } from './jobStatus.ts';
+import { statusOf } from './storedRanges.ts';
 
 type Counts = Pick<
   QueuePartition,
@@ -23,22 +23,23 @@ type Tally = { -readonly [Name in keyof Counts]: number } & {
   total: number;
 };
 
-/** Where a pending range stands. */
-export function stageOf(
-  range: PendingRange,
-): 'running' | 'dead' | 'blocking' | 'behind' | 'scheduled' | 'new' | 'retrying' {
-  if (isLocked(range)) return 'running';
-  if (range.state === 'Dead') return 'dead';
-  if (isBlocking(range)) return 'blocking';
-  if (isBehindKey(range)) return 'behind';
-  if (range.label === SCHEDULED || range.label === DELAYED) return 'scheduled';
-  return range.label === NEW ? 'new' : 'retrying';
-}
-
-/** When a waiting range is due, in ms since 1970; 0 if it has been since an unknown time. */
-export function dueAtMsOf({ label, retryAtMs }: PendingRange, { delayMs }: ShareConfigs): number {
-  return label === DELAYED ? retryAtMs + delayMs : retryAtMs;
-}
+/** How operators see each status. */
+export const STAGES = {
+  Available: 'retrying',
+  Backoff: 'retrying',
+  Postponed: 'retrying',
+  Interrupted: 'retrying',
+  New: 'new',
+  Scheduled: 'scheduled',
+  Delayed: 'scheduled',
+  Behind: 'behind',
+  Parked: 'behind',
+  Blocking: 'blocking',
+  Locked: 'running',
+  InSession: 'running',
+  Revoked: 'running',
+  Dead: 'dead',
+} as const satisfies Record<JobStatus['type'], string>;
 
 export function tallyOf(share: ShareProgress, configs: ShareConfigs, wallMs: number): Tally {
   const inLog = share.waiting?.count ?? 0;
@@ -54,13 +55,15 @@ export function tallyOf(share: ShareProgress, configs: ShareConfigs, wallMs: num
     overdueMs: 0,
     runningMs: 0,
   };
-  for (const range of share.pending.flat()) add(tally, range, dueAtMsOf(range, configs), nowMs);
+  for (const range of share.pending.flat()) add(tally, range, configs, nowMs);
   return tally;
 }
 
-function add(tally: Tally, range: PendingRange, atMs: number, nowMs: number): void {
+function add(tally: Tally, range: PendingRange, configs: ShareConfigs, nowMs: number): void {
   const { count, sinceMs = nowMs } = range;
-  const stage = stageOf(range);
+  const status = statusOf(range);
+  const stage = STAGES[status.type];
+  const atMs = dueAtMsOf(status, configs.delayMs);
   tally.total += count;
   if (stage === 'running') {
     tally.locked += count;

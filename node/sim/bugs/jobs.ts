@@ -14,14 +14,13 @@ export const JOB_BUGS: readonly PlantedBug[] = [
     changes: [
       {
         file: `${SHARES}/keyOrder.ts`,
-        find: 'else if (label !== BEHIND) lane.headCount += 1;',
-        replace: 'else if (label !== BEHIND) return;',
+        find: "else if (status.type !== 'Behind') lane.headCount += 1;",
+        replace: "else if (status.type !== 'Behind') return;",
       },
       {
         file: `${SHARES}/keyOrder.ts`,
-        find: 'window.onSettled = ({ key = 0 }) => {',
-        replace:
-          'window.onSettled = ({ key = 0 }) => { if (!this.#lanes.get(key)?.headCount) return;',
+        find: '#endHead(key: number): void {',
+        replace: '#endHead(key: number): void { if (!this.#lanes.get(key)?.headCount) return;',
       },
     ],
   },
@@ -75,7 +74,7 @@ export const JOB_BUGS: readonly PlantedBug[] = [
       },
       {
         file: `${SHARES}/selection.ts`,
-        find: 'if (this.#isEarly(range)) return true;',
+        find: 'if (this.#isEarly(range)) continue;',
         replace: '',
       },
       {

@@ -65,9 +65,9 @@ export const WORKLOAD_BUGS: readonly PlantedBug[] = [
     changes: [
       {
         file: `${SHARES}/outcomes.ts`,
-        find: 'interrupted(range) : range;',
+        find: '    : { ...range, status };',
         replace:
-          'interrupted(range) : isLocked(stored) ? { ...interrupted(range), dueMs: nowMs } : range;',
+          ": status.type === 'Locked' ? { ...interrupted({ ...range, status }), dueMs: rules.nowMs } : { ...range, status };",
       },
     ],
   },

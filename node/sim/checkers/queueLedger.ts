@@ -1,5 +1,5 @@
 /** Checks a queue by what its workers see (Q1 to Q4). A record is named `partition/offset`. */
-import { isLocked } from '../../coordinators/shares/shareWindow.ts';
+import { isLocked } from '../../coordinators/shares/storedRanges.ts';
 import { Violation } from '../history.ts';
 import type { SimCluster } from '../simCluster.ts';
 
