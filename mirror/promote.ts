@@ -42,8 +42,8 @@ export async function promoteTopics(sides: Sides, options: PromoteOptions): Prom
       { ...options, topics },
       outcomes.size === 0 && topics !== null,
     );
-    for (const { topic, obstacles, groups } of round)
-      outcomes.set(topic, { topic, obstacles, groups });
+    for (const { topic, obstacles, groups, queueLosses } of round)
+      outcomes.set(topic, { topic, obstacles, groups, ...(queueLosses && { queueLosses }) });
     const pending = round.filter((each) => !each.isFinal);
     topics = pending.map((each) => each.topic);
     const isLate = clock.monotonicMs() >= deadlineMs;

@@ -17,6 +17,8 @@ export const FEATURES = {
   strictAccessModes: 11,
   /** A starved node can get a longer lease. */
   leaseExtensions: 11,
+  /** A promotion brings the failed, retrying and waiting jobs of the source's queues. */
+  importedQueues: 11,
   /** A forwarded batch says how long it may wait for its segment to open. */
   leaderWaits: 11,
   /** Offsets remember how many partitions their topic had at the group's first commit. */

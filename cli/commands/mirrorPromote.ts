@@ -1,6 +1,6 @@
 /**
  * `walrus mirror promote`. Exit codes: 1 if any topic is not promoted; 3 for a topic that is no
- * mirror. `--json`: `{topics: [{topic, isPromoted, obstacles, groups, retention}]}`.
+ * mirror. `--json`: `{topics: [{topic, isPromoted, obstacles, groups, queueLosses?, retention}]}`.
  */
 import { counted } from '../../base/text/counted.ts';
 import { quoted } from '../../base/text/quoting.ts';
@@ -11,7 +11,8 @@ import { SourceSilence } from '../../mirror/promotion/silence.ts';
 import type { Promotion } from '../../mirror/promotion/round.ts';
 import { mapAtOnce } from '../../base/scheduling/atOnce.ts';
 import { isGiven, textOf } from '../command.ts';
-import type { CommandBody, Given } from '../command.ts';
+import type { CommandBody, CommandContext, Given } from '../command.ts';
+import { agrees } from '../destructive/confirm.ts';
 import { withBothSides } from '../mirror/bothSides.ts';
 import { DELETE_SOONER, copyRetentionOf, retentionLines } from '../mirror/copyRetention.ts';
 import { checkGroupSelection } from '../mirror/groupSelection.ts';
@@ -44,7 +45,8 @@ export const mirrorPromote: CommandBody = {
     },
     'accept-losses': {
       kind: 'switch',
-      description: 'Promotes despite the losses that `walrus mirror status` lists.',
+      description:
+        'Promotes despite the losses that `walrus mirror status` lists, and although queues would repeat or forget jobs.',
     },
     wait: {
       kind: 'text',
@@ -61,7 +63,7 @@ export const mirrorPromote: CommandBody = {
   },
   hints: { ...SOURCE_HINTS, TOPIC_NOT_FOUND: '`walrus mirror status` lists the mirrored topics' },
   notes: [
-    "First stop the source's producers and consumers, and keep the workers running. A topic is promoted only if every record is here, and the source has had no write for the quiet period and no commit for 5 seconds. Its final configs, schemas and group offsets are copied, and it then takes producers. This cannot be undone, and is safe to repeat: it then fails if the source has been used since.",
+    "First stop the source's producers and consumers, and keep the workers running. A topic is promoted only if every record is here, and the source has had no write for the quiet period and no commit for 5 seconds. Its final configs, schemas, group offsets and queues are copied, and it then takes producers. This cannot be undone, and is safe to repeat: it then fails if the source has been used since.",
     "The quiet period counts from the timestamp of the source's last record, and the command waits for the rest of it, also beyond --wait. If a producer sets timestamps in the past, make sure yourself that it has stopped.",
     'If the workers run with --groups, --exclude-groups or --from-registry, give the same here.',
     'Example: walrus mirror promote orders --from kafka:9092',
@@ -89,7 +91,12 @@ export const mirrorPromote: CommandBody = {
         silenceMs,
         lastRecordMs: (topic, ends) => readLastRecordMs(sides.source, topic, ends),
       });
-      return await promoteTopics(sides, { ...options, silence });
+      const first = await promoteTopics(sides, { ...options, silence });
+      const topics = await acceptedTopics(context, first);
+      if (topics.length === 0) return first;
+      const acceptsLosses = (): boolean => true;
+      const second = await promoteTopics(sides, { ...options, silence, topics, acceptsLosses });
+      return first.map((each) => second.find(({ topic }) => topic === each.topic) ?? each);
     });
     const topics = await mapAtOnce(outcomes, TOPICS_AT_ONCE, async (each) => {
       const isPromoted = each.obstacles.length === 0;
@@ -103,18 +110,30 @@ export const mirrorPromote: CommandBody = {
   },
 };
 
+/** On a terminal, asks about the topics that only their queues hold back. */
+async function acceptedTopics(
+  context: CommandContext,
+  outcomes: readonly Promotion[],
+): Promise<string[]> {
+  const held = outcomes.filter((each) => each.obstacles.length > 0 && each.queueLosses);
+  if (held.length === 0 || context.output.ask === undefined) return [];
+  for (const { topic, queueLosses = [] } of held)
+    for (const loss of queueLosses) context.output.warn(`${topic}: ${loss}`);
+  return (await agrees(context, 'Promote')) ? held.map(({ topic }) => topic) : [];
+}
+
 function quietPeriodMs(given: Given): number {
   const periodMs = flagDurationMs('quiet-period', textOf(given, 'quiet-period') ?? QUIET_PERIOD);
   if (periodMs >= QUIET_MS) return periodMs;
   throw new UsageError(`--quiet-period must be at least ${QUIET_MS / 1000}s`);
 }
 
-function linesOf({ topic, obstacles, groups }: Promotion): string[] {
+function linesOf({ topic, obstacles, groups, queueLosses = [] }: Promotion): string[] {
   if (obstacles.length > 0)
     return [`Cannot promote ${topic}:`, ...obstacles.map((each) => `  ${each}`)];
   const moved =
     groups.length === 0
       ? 'no selected group has offsets in it'
       : `with the offsets of ${counted(groups.length, 'group')}: ${groups.map((each) => quoted(each)).join(', ')}`;
-  return [`Promoted ${topic}`, `  ${moved}`];
+  return [`Promoted ${topic}`, `  ${moved}`, ...queueLosses.map((each) => `  accepted: ${each}`)];
 }

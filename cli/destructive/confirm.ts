@@ -48,10 +48,15 @@ export async function confirmKnownEffects(
   signal.throwIfAborted();
   for (const effect of firstEffects(effects)) output.warn(effect);
   if (effects.length === 0 || output.ask === undefined || isGiven(context, 'yes')) return;
-  const limit = AbortSignal.any([signal, AbortSignal.timeout(ANSWER_MS_MAX)]);
-  const answer = await output.ask(`${action} anyway? [y/N] `, limit);
-  if (!/^y(es)?$/i.test(answer.trim()))
+  if (!(await agrees(context, action)))
     throw new Error('Nothing was changed. To confirm, answer y or add --yes');
+}
+
+/** Asks on the terminal. Without one, the answer is no. */
+export async function agrees({ output, signal }: CommandContext, action: string): Promise<boolean> {
+  const limit = AbortSignal.any([signal, AbortSignal.timeout(ANSWER_MS_MAX)]);
+  const answer = await output.ask?.(`${action} anyway? [y/N] `, limit);
+  return /^y(es)?$/i.test(answer?.trim() ?? '');
 }
 
 /** A failed check counts as an effect, since it has ruled nothing out. */

@@ -6,8 +6,9 @@ import type { CommandContext } from '../command.ts';
 import { DEFAULT_ADDRESSES } from '../parsing/values.ts';
 import { firstContactMsFor, firstReachable } from '../reachable.ts';
 import { rejectKafkaDestination } from './kafkaDestination.ts';
-import { followConfig, openSource, selectionFrom } from './sourceFlags.ts';
+import { followConfig, openSource, readSourceFlags, selectionFrom } from './sourceFlags.ts';
 import { openSourceRegistry } from './sourceRegistry.ts';
+import { openWalrusSource } from './walrusRegistry.ts';
 
 /** Runs `work`, and closes both. */
 export async function withBothSides<T>(
@@ -20,6 +21,8 @@ export async function withBothSides<T>(
   const closing = new AbortController();
   const schemas = openSourceRegistry(context, config, closing.signal);
   const source = openSource(flags, context, config);
+  const reach = readSourceFlags(flags, config);
+  const walrusSource = openWalrusSource(reach.world, reach.options, closing.signal);
   await rejectKafkaDestination(context);
   const world = mirrorWorld(tls);
   // A Kafka source may listen on one of the other default ports.
@@ -33,7 +36,7 @@ export async function withBothSides<T>(
     firstContactMs: firstContactMsFor(contacts),
   });
   try {
-    return await work({ world, source, destination, selection, schemas });
+    return await work({ world, source, destination, selection, schemas, walrusSource });
   } finally {
     closing.abort();
     source.close();

@@ -1,4 +1,4 @@
-/** The built-in registry of a Walrus source, through its client port and as the mirror's user. */
+/** A Walrus source and its built-in registry, through its client port and as the mirror's user. */
 import { AdminRequests } from '../../client/admin/adminRequests.ts';
 import { settingsOf } from '../../client/clientOptions.ts';
 import type { ClientOptions } from '../../client/clientOptions.ts';
@@ -10,17 +10,24 @@ import type { ClientWorld } from '../../client/world.ts';
 
 const REQUEST_TIMEOUT_MS = 15_000;
 
-/** It connects on first use, and closes at the signal. */
 export function openWalrusRegistry(
   world: ClientWorld,
   source: KafkaSourceOptions,
   signal: AbortSignal,
 ): RegistryClient {
+  return builtInRegistry(openWalrusSource(world, source, signal), "The source's schema registry");
+}
+
+/** It connects on first use, and closes at the signal. */
+export function openWalrusSource(
+  world: ClientWorld,
+  source: KafkaSourceOptions,
+  signal: AbortSignal,
+): AdminRequests {
   const options = { addresses: source.addresses, clientName: 'walrus-mirror', ...loginOf(source) };
   const pool = new ConnectionPool(world, settingsOf(options));
   signal.addEventListener('abort', () => pool.close(), { once: true });
-  const requests = new AdminRequests(world, pool, REQUEST_TIMEOUT_MS);
-  return builtInRegistry(requests, "The source's schema registry");
+  return new AdminRequests(world, pool, REQUEST_TIMEOUT_MS);
 }
 
 /** A secret is read for each connection, since the properties may change. */

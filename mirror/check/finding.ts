@@ -148,8 +148,8 @@ const KINDS = {
   ],
   'share-group': [
     'warning',
-    'Share groups get only their start offsets, so later records are delivered again',
-    'Let them finish their backlog before the cutover, and set their configs with `walrus queue alter`',
+    'Share groups get only their start offsets, unless a Walrus source is promoted',
+    'Otherwise, let them finish their backlog before the cutover, and set their configs with `walrus queue alter`',
   ],
   'schema-registry': [
     'warning',

@@ -23,11 +23,14 @@ import { isSameTopic, knownEnds, configChanges, topicsByName } from '../worker/s
 import type { Ends, Sides } from '../worker/sides.ts';
 import { compareGroups, groupObstacles, moveGroups } from './finalOffsets.ts';
 import type { FinalReading } from './finalOffsets.ts';
+import { moveQueue } from './queues.ts';
 import type { SourceSilence } from './silence.ts';
 
 /** How long one attempt watches the source's ends and group offsets. */
 export const QUIET_MS = 5000;
 const RECREATED = 'the source has another topic of this name';
+const QUEUE_REMEDY =
+  'remove the cause, or let the queues finish their jobs at the source, or use --accept-losses';
 const SOURCE_USED = `it was promoted earlier, and nothing has been copied since. If the source is in use again, ${START_OVER}`;
 
 export interface PromotionRules {
@@ -43,6 +46,8 @@ export interface Promotion {
   readonly obstacles: readonly string[];
   /** The groups whose offsets have moved with it. */
   readonly groups: readonly string[];
+  /** What its queues would suffer, if that is the only obstacle; or have, if it was accepted. */
+  readonly queueLosses?: readonly string[];
 }
 
 /** Waiting does not change an outcome that is final. */
@@ -94,7 +99,7 @@ export class PromotionRound {
   }
 
   async promote(listed: MirroredTopic): Promise<Outcome> {
-    const { source, destination } = this.#sides;
+    const { source } = this.#sides;
     const { topic } = listed;
     const refusals = this.#refusals(listed);
     if (refusals.length > 0) return rejected(topic, refusals, true);
@@ -113,14 +118,31 @@ export class PromotionRound {
     await this.#copyShape(listed, found);
     const { groups, obstacles } = await moveGroups(this.#sides, listed, reading);
     if (obstacles.length > 0) return rejected(topic, obstacles, false);
+    const queueLosses = await this.#moveQueues(listed, reading);
     const late = await this.#missing(listed, succeeded(await source.findTopic(topic)));
     if (late.length > 0) return rejected(topic, late, false);
-    await destination.alter({
-      type: 'Promote',
-      ...refOf(listed),
-      acceptsLosses: this.#options.acceptsLosses(topic),
-    });
-    return { topic, obstacles: [], groups, isFinal: true };
+    return await this.#conclude(listed, { groups, queueLosses });
+  }
+
+  async #conclude(
+    listed: MirroredTopic,
+    { groups, queueLosses }: Required<Pick<Promotion, 'groups' | 'queueLosses'>>,
+  ): Promise<Outcome> {
+    const { topic } = listed;
+    const acceptsLosses = this.#options.acceptsLosses(topic);
+    const noted = queueLosses.length > 0 && { queueLosses };
+    if (noted && !acceptsLosses)
+      return { ...rejected(topic, [...queueLosses, QUEUE_REMEDY], true), ...noted };
+    await this.#sides.destination.alter({ type: 'Promote', ...refOf(listed), acceptsLosses });
+    return { topic, obstacles: [], groups, isFinal: true, ...noted };
+  }
+
+  async #moveQueues(listed: MirroredTopic, reading: FinalReading): Promise<string[]> {
+    const ends = this.#baseline.ends.get(listed.topic) ?? [];
+    const losses: string[] = [];
+    for (const queue of reading.byTopic.get(listed.topic) ?? [])
+      if (queue.isQueue) losses.push(...(await moveQueue(this.#sides, { listed, ends, queue })));
+    return abridged(losses);
   }
 
   #observe(topic: string): void {

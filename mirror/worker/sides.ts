@@ -4,6 +4,7 @@ import { within } from '../../base/scheduling/within.ts';
 import { WalrusError } from '../../base/errors.ts';
 import type { ConfigChanges } from '../../base/configs/storedConfigs.ts';
 import type { MirroredTopic, MirroredTopics } from '../../protocol/client/mirrors.ts';
+import type { AdminRequests } from '../../client/admin/adminRequests.ts';
 import type { RegistryClient } from '../../client/registry/registryClient.ts';
 import type { ClientWorld } from '../../client/world.ts';
 import { mirroredConfigs } from '../configs.ts';
@@ -39,6 +40,8 @@ export interface Sides {
   readonly source: SourceClient;
   readonly destination: Destination;
   readonly selection: Selection;
+  /** The source through Walrus's own protocol. It connects only if the source is a Walrus. */
+  readonly walrusSource?: AdminRequests;
   /** Absent if the user has said that schemas are not copied. */
   readonly schemas?: SourceRegistry | undefined;
 }

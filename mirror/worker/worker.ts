@@ -289,13 +289,14 @@ export class MirrorWorker {
             silence: this.#silence,
             waitMs: 0,
           });
-    for (const { topic, obstacles, groups } of outcomes) {
+    for (const { topic, obstacles, groups, queueLosses } of outcomes) {
       if (obstacles.length > 0)
         this.#notices.warn('Cannot promote a topic yet', { topic }, obstacles.join('; '));
       else
         this.#notices.logger.log('info', 'Promoted a topic', {
           topic,
           groups: JSON.stringify(groups),
+          ...(queueLosses && { queueLosses: queueLosses.join('; ') }),
         });
     }
     const obstacles = new Map(outcomes.map((each) => [each.topic, each.obstacles]));

@@ -2,7 +2,7 @@
 import { offset } from '../../base/units.ts';
 import type { OffsetRange } from '../state/offsetRanges.ts';
 import { FAILED_LABEL, failedRangesIn, keptIn, startOffsetOf } from '../state/shares.ts';
-import type { PendingRange } from '../state/pendingRanges.ts';
+import { type PendingRange, unlocked } from '../state/pendingRanges.ts';
 import type { ShareProgress } from '../state/shares.ts';
 import type { QueueSlice, StagedPartition, TopicRestore } from '../state/tiering/fields.ts';
 import type { BackedUpTopic } from './topicSource.ts';
@@ -61,12 +61,6 @@ function slicesOf(share: ShareProgress): QueueSlice[] {
     const failedCount = kept.length + (at === 0 ? forgottenCount : 0);
     return { group, partition, nextOffset, configs: [], pending, failedCount, kept, waiting };
   });
-}
-
-/** No worker holds a job of the new topic. */
-function unlocked(range: PendingRange): PendingRange {
-  const isLocked = range.state === 'Locked' || range.state === 'InSession';
-  return isLocked ? { ...range, state: 'Waiting', label: '', retryAtMs: 0 } : range;
 }
 
 function asDead(range: OffsetRange): PendingRange {

@@ -127,6 +127,8 @@ const SAMPLES: { readonly [Name in ApiName]: Extract<AnyRequest, { name: Name }>
   AlterMirrors: { changes: [] },
   ListMirroredOffsets: { topic: null, fromGroup: '' },
   ListMirrors: {},
+  ExportQueue: { group: 'workers', topic: 'orders', skip: 0 },
+  ImportQueue: { group: 'workers', topic: 'orders', topicId: 0, part: new Uint8Array(0) },
   DescribeMirror: { topic: 'orders', topicId: 0, partitions: null },
   Receive: { group: 'workers', topic: 'orders', maxRecords: 1, maxWaitMs: 0, mayCreate: true },
   Acknowledge: { group: 'workers', topic: 'orders', partition: 0, acks: [] },

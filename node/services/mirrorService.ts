@@ -1,10 +1,14 @@
 /** What mirror workers and `walrus mirror` do. */
+import { WalrusError } from '../../base/errors.ts';
 import type { MirrorChange } from '../../base/cluster/mirrors.ts';
 import type {
   AlterMirrorsResponse,
   AppendMirroredRequest,
   CreateMirrorRequest,
   DescribeMirrorRequest,
+  ExportQueueRequest,
+  ExportQueueResponse,
+  ImportQueueRequest,
   ListMirroredOffsetsRequest,
   ListMirroredOffsetsResponse,
   MirroredPartition,
@@ -15,6 +19,7 @@ import { onCluster, onGroup, onTopic } from '../security/guard.ts';
 import type { Principal } from '../security/principal.ts';
 import { uncopiedTopics } from '../state/mirrors/missingTopics.ts';
 import { mirroredOffsets } from './admin/mirroredOffsets.ts';
+import { exportedQueue, importCommandOf } from './admin/queueTransfer.ts';
 import { Service } from './service.ts';
 
 /** The others come every few seconds. */
@@ -63,6 +68,33 @@ export class MirrorService extends Service {
         this.guard.permits(principal, onGroup('Describe', group)) &&
         this.guard.permits(principal, onTopic('Describe', topic)),
     );
+  }
+
+  /** It needs Read on the topic, because the errors of jobs may quote their records. */
+  async exportQueue(
+    principal: Principal,
+    request: ExportQueueRequest,
+  ): Promise<ExportQueueResponse> {
+    const needs = [onGroup('DescribeConfigs', request.group), onTopic('Read', request.topic)];
+    this.guard.authorize(principal, 'ExportQueue', needs);
+    const { router } = this.backend;
+    await router.barrier();
+    return exportedQueue(router.metadata, request);
+  }
+
+  /** @throws {WalrusError} CONFLICT, INVALID_CONFIG, MALFORMED, TOO_LARGE, FEATURE_UNAVAILABLE */
+  async importQueue(principal: Principal, request: ImportQueueRequest): Promise<void> {
+    const audited = this.guard.authorizeChange(
+      principal,
+      'ImportQueue',
+      onTopic('Alter', request.topic),
+      onGroup('Read', request.group),
+      onGroup('AlterConfigs', request.group),
+    );
+    await audited(async () => {
+      const result = await this.backend.context.metadata.propose(importCommandOf(request));
+      if (!result.ok) throw new WalrusError(result.code, result.message);
+    });
   }
 
   async describe(

@@ -54,6 +54,7 @@ import { done, refuse } from './result.ts';
 import { restoreReplicas, stopAwaiting } from './handlers/restoreReplicas.ts';
 import { applyTiering, isTieringCommand } from './tiering/applyTiering.ts';
 import { alterMirrors, createMirror } from './mirrors/alterMirrors.ts';
+import { importQueue } from './mirrors/importQueue.ts';
 import { acceptLoss } from './handlers/acceptLoss.ts';
 import { noteStorageQuotas, setStorageQuota } from './handlers/storageQuotas.ts';
 import { alterSubject, moveSchemaIds, reserveSchemaIds } from './schemas/alterSubject.ts';
@@ -194,6 +195,8 @@ function dispatch(state: MutableMetadata, command: Command): ApplyResult {
     case 'AlterMirrors':
     case 'UpdateMirrors':
       return alterMirrors(state, command);
+    case 'ImportQueue':
+      return importQueue(state, command);
     case 'SetAvailability':
       return setAvailability(state, command);
     case 'SetTeams':

@@ -23,6 +23,7 @@ import type {
 } from './types.ts';
 import type { ReplicaOffer } from './replicaOffer.ts';
 import type { Level5Change, MirrorChange, MirrorSource } from '../../base/cluster/mirrors.ts';
+import type { QueuePart } from './mirrors/queueParts.ts';
 import type { QuotaRecord } from './storageQuotas.ts';
 import type { SubjectChange } from './schemas/fields.ts';
 
@@ -366,6 +367,11 @@ export type Command =
       readonly type: 'UpdateMirrors';
       readonly changes: readonly MirrorChange[];
       readonly nowMs: number;
+    }
+  | {
+      readonly type: 'ImportQueue';
+      readonly topic: { readonly name: string; readonly topicId: number };
+      readonly part: QueuePart;
     }
   | {
       readonly type: 'SetReplication';

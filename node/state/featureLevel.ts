@@ -69,6 +69,7 @@ const COMMAND_FEATURES: { readonly [T in CommandType]?: EarlierFeature | Feature
   FailTopicRestore: 'topicRestores',
   CreateMirror: 'mirrors',
   AlterMirrors: 'mirrors',
+  ImportQueue: 'importedQueues',
   UpdateSharesAndFailures: 'failedRecords',
   UpdateSharesAndRanges: 'failedRanges',
   UpdateJobs: 'jobQueues',

@@ -109,3 +109,9 @@ export function findLastRange(
 ): PendingRange | undefined {
   return pages.findLast((page) => page.some(isMet))?.findLast(isMet);
 }
+
+/** For a restored or promoted topic, whose jobs no worker holds. */
+export function unlocked(range: PendingRange): PendingRange {
+  const isLocked = range.state === 'Locked' || range.state === 'InSession';
+  return isLocked ? { ...range, state: 'Waiting', label: '', retryAtMs: 0 } : range;
+}

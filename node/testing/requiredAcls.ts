@@ -116,6 +116,15 @@ const REQUESTS: { readonly [Name in ApiName]: (request: RequestOf<Name>) => Need
   AlterMirrors: () => cluster('Describe'),
   ListMirrors: () => [],
   ListMirroredOffsets: () => [],
+  ExportQueue: ({ group, topic }) => [
+    on('group', 'DescribeConfigs', group),
+    on('topic', 'Read', topic),
+  ],
+  ImportQueue: ({ group, topic }) => [
+    on('topic', 'Alter', topic),
+    on('group', 'Read', group),
+    on('group', 'AlterConfigs', group),
+  ],
   DescribeMirror: ({ topic }) => [on('topic', 'Describe', topic)],
   ListUserLimits: () => cluster('DescribeConfigs'),
   // Who may do this can make anybody everything.

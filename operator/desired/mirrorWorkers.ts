@@ -28,6 +28,8 @@ import { toNodeSize } from '../api/sizes.ts';
 const SOURCE_DIR = '/etc/walrus/source';
 const USER_DIR = '/etc/walrus/user';
 const TOPIC_OPERATIONS = ['Create', 'Write', 'Alter', 'AlterConfigs'];
+/** A promotion sets the configs of queues. */
+const GROUP_OPERATIONS = ['Read', 'AlterConfigs'];
 
 export interface WorkerSetup {
   readonly cluster: WalrusCluster;
@@ -102,9 +104,9 @@ export function workerUser(mirror: WalrusMirror, target: WalrusCluster): Kuberne
   const rules = [
     { resource: 'Cluster', operations: ['Describe', ...importing], effect: 'Allow' },
     ...aclsFor('Topic', TOPIC_OPERATIONS, topics),
-    ...aclsFor('Group', ['Read'], groups),
+    ...aclsFor('Group', GROUP_OPERATIONS, groups),
     ...denialsFor('Topic', TOPIC_OPERATIONS, excludeTopics),
-    ...denialsFor('Group', ['Read'], excludeGroups),
+    ...denialsFor('Group', GROUP_OPERATIONS, excludeGroups),
   ].slice(0, USER_ACLS_MAX);
   const spec = {
     cluster,

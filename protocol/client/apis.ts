@@ -124,6 +124,8 @@ export const APIS = {
   ListMirrors: mirrors.listMirrors,
   DescribeMirror: mirrors.describeMirror,
   ListMirroredOffsets: mirrors.listMirroredOffsets,
+  ExportQueue: mirrors.exportQueue,
+  ImportQueue: mirrors.importQueue,
   ListLostRecords: listLostRecords,
   AcceptLoss: acceptLoss,
   Ping: ping,

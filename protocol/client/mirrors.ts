@@ -2,6 +2,7 @@
 import type { WalrusError } from '../../base/errors.ts';
 import {
   bool,
+  bytes,
   field,
   list,
   nullable,
@@ -22,7 +23,15 @@ import {
 } from '../../base/cluster/mirrors.ts';
 import { CONFIGS } from '../../base/configs/configFields.ts';
 import { readFailureBody, writeFailure } from '../failure.ts';
-import { LAST_BYTES, NO_FIELDS, OFFSET, PARTITION_NAME, TOPIC_NAME, apiOf } from './codec.ts';
+import {
+  GROUP_NAME,
+  LAST_BYTES,
+  NO_FIELDS,
+  OFFSET,
+  PARTITION_NAME,
+  TOPIC_NAME,
+  apiOf,
+} from './codec.ts';
 
 const CREATE_REQUEST = struct({
   name: TOPIC_NAME,
@@ -173,4 +182,35 @@ export const listMirroredOffsets = apiOf({
   name: 'ListMirroredOffsets',
   request: OFFSETS_REQUEST,
   response: OFFSETS_RESPONSE,
+});
+
+const EXPORT_REQUEST = struct({ group: GROUP_NAME, topic: TOPIC_NAME, skip: u32 });
+export type ExportQueueRequest = ValueOf<typeof EXPORT_REQUEST>;
+
+const EXPORT_RESPONSE = struct({
+  /** Pages belong together only if they have the same. */
+  changedAt: u64,
+  total: u32,
+  /** For ImportQueue. Only nodes read them. */
+  parts: list(bytes),
+});
+export type ExportQueueResponse = ValueOf<typeof EXPORT_RESPONSE>;
+
+/** ExportQueue: what a queue knows about a topic's records beyond its start offsets, in pages. */
+export const exportQueue = apiOf({
+  apiKey: 110,
+  name: 'ExportQueue',
+  request: EXPORT_REQUEST,
+  response: EXPORT_RESPONSE,
+});
+
+const IMPORT_REQUEST = struct({ group: GROUP_NAME, topic: TOPIC_NAME, topicId: u64, part: bytes });
+export type ImportQueueRequest = ValueOf<typeof IMPORT_REQUEST>;
+
+/** ImportQueue: stores the next part of an export in a mirrored topic. It is safe to repeat. */
+export const importQueue = apiOf({
+  apiKey: 111,
+  name: 'ImportQueue',
+  request: IMPORT_REQUEST,
+  response: NO_FIELDS,
 });

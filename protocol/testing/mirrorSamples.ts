@@ -67,6 +67,11 @@ export const MIRROR_SAMPLES = {
       ),
     }),
   ],
+  ExportQueue: [
+    fc.record({ group: name, topic: name, skip: u32 }),
+    fc.record({ changedAt: count, total: u32, parts: list(bytes) }),
+  ],
+  ImportQueue: [fc.record({ group: name, topic: name, topicId: count, part: bytes }), empty],
   ListMirroredOffsets: [
     fc.record({ topic: fc.option(name), fromGroup: text }),
     fc.record({

@@ -65,6 +65,7 @@ const LARGE_RESPONSES: ReadonlySet<AnyRequest['name']> = new Set<AnyRequest['nam
   'CallSchemaRegistry',
   'ListMirrors',
   'ListMirroredOffsets',
+  'ExportQueue',
   'DescribeMirror',
 ]);
 const APPENDS = new Set<AnyRequest['name']>(['Produce', 'ProduceInTransaction', 'AppendMirrored']);

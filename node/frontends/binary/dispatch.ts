@@ -112,6 +112,10 @@ const HANDLERS: Handlers = {
   ListMirrors: (_, { services, principal }) => services.mirrors.list(principal),
   ListMirroredOffsets: (request, { services, principal }) =>
     services.mirrors.offsets(principal, request),
+  ExportQueue: (request, { services, principal }) =>
+    services.mirrors.exportQueue(principal, request),
+  ImportQueue: (request, { services, principal }) =>
+    services.mirrors.importQueue(principal, request),
   DescribeMirror: async (request, { services, principal }) => ({
     partitions: await services.mirrors.describe(principal, request),
   }),

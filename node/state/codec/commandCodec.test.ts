@@ -105,6 +105,7 @@ describe('encodeCommand() and decodeCommand()', () => {
       DetachAncestor: 226,
       SetLeaseExtension: 230,
       SetPasswordOrigin: 231,
+      ImportQueue: 245,
       RestoreReplicas: 60,
       StopAwaiting: 61,
       StartShares: 75,

@@ -130,6 +130,7 @@ export const COMMAND_NUMBERS = {
   DetachAncestor: 226,
   SetLeaseExtension: 230,
   SetPasswordOrigin: 231,
+  ImportQueue: 245,
 } as const satisfies Record<CommandType, number>;
 
 const TYPES_BY_NUMBER: ReadonlyMap<number, CommandType> = new Map(

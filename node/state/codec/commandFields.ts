@@ -43,6 +43,7 @@ import {
   REPLICATION,
   SEGMENT_ID,
 } from './fields.ts';
+import { QUEUE_PART } from '../mirrors/queueParts.ts';
 import { SHARE_COMMAND_FIELDS } from './shareFields.ts';
 import { STEP } from './transactionFields.ts';
 import { LEVEL_5_CHANGE, MIRROR_CHANGE, MIRROR_SOURCE } from '../../../base/cluster/mirrors.ts';
@@ -237,6 +238,7 @@ export const COMMAND_FIELDS: {
   }),
   AlterMirrors: struct({ changes: list(LEVEL_5_CHANGE), nowMs: u64 }),
   UpdateMirrors: struct({ changes: list(MIRROR_CHANGE), nowMs: u64 }),
+  ImportQueue: struct({ topic: struct({ name: text, topicId: u64 }), part: QUEUE_PART }),
   SetReplication: struct({ topic: TOPIC, factor: u8, isAutomatic: bool }),
   ...TIERING_COMMAND_FIELDS,
   ...QUOTA_COMMAND_FIELDS,

@@ -25,6 +25,7 @@ import { accept, refuse } from '../result.ts';
 import type { Refusal } from '../result.ts';
 import { copyOffsets, dropOffsets } from './copiedOffsets.ts';
 import { NEW_PARTITION_MIRROR } from './fields.ts';
+import { adoptImported } from './importQueue.ts';
 import { followSourceStart } from './seals.ts';
 
 type TopicChange = Exclude<MirrorChange, ChangeOf<'Uncopied' | 'Recopy'>>;
@@ -292,6 +293,7 @@ function failOver(subject: Subject, offsetGap: number | undefined): Outcome {
 
 function cutOver({ state, topic, mirror }: Subject): TopicMirror {
   assert(isMirrored(mirror), 'A topic is cut over only once');
+  adoptImported(state, topic);
   for (const partition of topic.partitions.keys()) notifyLeader(state, topic, partition);
   return { ...mirror, problems: [], obstacle: undefined };
 }

@@ -6,7 +6,8 @@ import { applyShareCommand, removeShares } from '../handlers/shares.ts';
 import type { MutableMetadata } from '../mutableMetadata.ts';
 import { refuse } from '../result.ts';
 import type { Refusal } from '../result.ts';
-import { MIRROR_WRITE_ID } from '../shares.ts';
+import { MIRROR_WRITE_ID, startOffsetOf } from '../shares.ts';
+import { hasHistory } from './queueParts.ts';
 
 type Offsets = ChangeOf<'Offsets'>;
 
@@ -94,8 +95,13 @@ function commit(state: MutableMetadata, change: Offsets): Refusal | null {
 
 function startQueue(
   state: MutableMetadata,
-  { group, topic, topicId, offsets }: Offsets,
+  { group, topic, topicId, offsets: all }: Offsets,
 ): Refusal | null {
+  // Workers repeat their offsets, which must not undo what a promotion has imported meanwhile.
+  const offsets = all.filter(({ partition, offset }) => {
+    const share = state.shares.get({ group, topic, partition });
+    return share === undefined || !hasHistory(share) || startOffsetOf(share) !== offset;
+  });
   const result = applyShareCommand(state, {
     type: 'StartShares',
     group,

@@ -7,7 +7,7 @@ import { NUMERIC_CONFIG_NAMES } from '../../../base/configs/storedConfigs.ts';
 import { QUOTA_NAMES } from '../../../base/access/quotas.ts';
 import type { Command, CommandType } from '../commands.ts';
 import { SHARE_ARBITRARIES } from './shareCommands.ts';
-import { TIERING_ARBITRARIES } from './tieringArbitrary.ts';
+import { TIERING_ARBITRARIES, aJobSlice } from './tieringArbitrary.ts';
 import { aLevel5Change, aMirrorChange, aSource } from '../../../base/testing/mirrorArbitraries.ts';
 import { aSubjectChange } from './schemaCommands.ts';
 
@@ -407,6 +407,16 @@ const BY_TYPE: { readonly [T in CommandType]: fc.Arbitrary<Command> } = {
     ...typed('UpdateMirrors'),
     changes: fc.array(aMirrorChange, { maxLength: 3 }),
     nowMs: u64,
+  }),
+  ImportQueue: fc.record({
+    ...typed('ImportQueue'),
+    topic: aTopic,
+    part: fc.record({
+      isFirst: fc.boolean(),
+      startOffset: u64,
+      slice: aJobSlice,
+      failedRanges: fc.array(fc.record({ from: u64, count: u64 }), { maxLength: 3 }),
+    }),
   }),
   SetReplication: fc.record({
     ...typed('SetReplication'),

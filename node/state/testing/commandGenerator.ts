@@ -410,6 +410,7 @@ type TestedApart =
   | 'CreateMirror'
   | 'AlterMirrors'
   | 'UpdateMirrors'
+  | 'ImportQueue'
   | 'AcceptLoss'
   | 'DeclarePolicies'
   | 'AlterHostRules'

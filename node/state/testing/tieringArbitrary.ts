@@ -73,6 +73,10 @@ const queueSlice = fc.record({
   kept: few(fc.record({ offset: large, deliveryCount, failedAtMs: large, reason: words })),
 });
 
+export const aJobSlice = fc
+  .tuple(queueSlice, fc.record(JOB_ARBITRARIES))
+  .map(([a, b]) => ({ ...a, ...b }));
+
 const typed = <Type extends TieringCommand['type']>(type: Type) => ({ type: fc.constant(type) });
 
 export const TIERING_ARBITRARIES = {
@@ -173,7 +177,7 @@ export const TIERING_ARBITRARIES = {
     ...typed('StageJobs'),
     topicId: large,
     first: small,
-    queues: few(fc.tuple(queueSlice, fc.record(JOB_ARBITRARIES)).map(([a, b]) => ({ ...a, ...b }))),
+    queues: few(aJobSlice),
   }),
   StagePartitions: fc.record({
     ...typed('StagePartitions'),
