@@ -1,8 +1,10 @@
 import { spawnSync } from 'node:child_process';
+import fs from 'node:fs';
 import path from 'node:path';
 import { expect, test } from '@jest/globals';
 
 const ROOT = path.resolve(__dirname, '..');
+const BUNDLES = path.join(ROOT, '.cache', 'bundles');
 /** Writes the files that a process loads to its file descriptor 3. */
 const WATCH = `
 import fs from 'node:fs';
@@ -14,6 +16,12 @@ registerHooks({
   },
 });`;
 
+function sourcesOf(file: string): string[] {
+  if (!file.startsWith(BUNDLES)) return [file];
+  const { sources } = JSON.parse(fs.readFileSync(`${file}.map`, 'utf8')) as { sources: string[] };
+  return sources.map((source) => path.resolve(path.dirname(file), source));
+}
+
 function filesLoadedBy(...args: string[]): string[] {
   const watch = `data:text/javascript,${encodeURIComponent(WATCH)}`;
   const run = spawnSync(
@@ -23,7 +31,10 @@ function filesLoadedBy(...args: string[]): string[] {
   );
   expect(run.status).toBe(0);
   const urls = (run.output[3] ?? '').trim().split('\n');
-  return urls.map((url) => path.relative(ROOT, new URL(url).pathname));
+  return urls
+    .flatMap((url) => sourcesOf(new URL(url).pathname))
+    .map((file) => path.relative(ROOT, file))
+    .filter((file) => !file.startsWith('scripts/bundle/'));
 }
 
 test('the version and the command list load no command module', () => {

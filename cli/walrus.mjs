@@ -1,6 +1,6 @@
 #!/usr/bin/env node
-// Starts `walrus`: the compiled JavaScript of a package, or the TypeScript of a checkout. Plain
-// JavaScript, so that an older Node.js gets as far as the error about its version.
+// Starts `walrus` from the bundle of a package or a checkout. This is plain JavaScript, so that an
+// older Node.js gets as far as the error about its version.
 import { existsSync } from 'node:fs';
 import module from 'node:module';
 import path from 'node:path';
@@ -10,10 +10,10 @@ import v8 from 'node:v8';
 const root = path.dirname(path.dirname(fileURLToPath(import.meta.url)));
 /** Not a command: cli/dev/nodeProcess.ts starts the nodes of a local cluster this way. */
 const isDevNode = process.argv[2] === 'dev-node' && process.send !== undefined;
-const entry = isDevNode ? 'dev/nodeMain' : 'main';
-const source = path.join(root, 'cli', `${entry}.ts`);
+const source = path.join(root, 'cli', isDevNode ? 'dev/nodeMain.ts' : 'main.ts');
+const bundled = isDevNode ? 'nodeMain.js' : 'main.js';
+const packaged = path.join(root, 'dist', 'bundle', bundled);
 const isCheckout = existsSync(source);
-const main = isCheckout ? source : path.join(root, 'dist', 'cli', `${entry}.js`);
 /** As in `engines` of package.json. */
 const NODE_MAJOR_MIN = 26;
 const NODE_MINOR_MIN = 14;
@@ -25,13 +25,20 @@ function fail(message) {
   process.exit(1);
 }
 
+async function findInCheckout() {
+  const { currentBundle } = await import('../scripts/bundle/current.mjs');
+  const folder = currentBundle();
+  return folder === null ? source : path.join(folder, bundled);
+}
+
 const [major, minor] = process.versions.node.split('.').map(Number);
 if (major < NODE_MAJOR_MIN || (major === NODE_MAJOR_MIN && minor < NODE_MINOR_MIN)) {
   const needed = `${NODE_MAJOR_MIN}.${NODE_MINOR_MIN}`;
   fail(`Node.js ${needed} or newer is needed, and this is ${process.version}`);
-} else if (!existsSync(main)) {
+} else if (!isCheckout && !existsSync(packaged)) {
   fail('its compiled code is missing; install it again with npm install --ignore-scripts=false');
 } else {
+  const main = isCheckout ? await findInCheckout() : packaged;
   // V8 collects the garbage of the whole heap whenever buffers have taken another 64 MiB, which is
   // several times a second under load (nodejs/node#61967). Node.js 26 has this option off.
   if (MOVE_MANY_BYTES.includes(process.argv[2]) && major === 26)
@@ -40,9 +47,8 @@ if (major < NODE_MAJOR_MIN || (major === NODE_MAJOR_MIN && minor < NODE_MINOR_MI
   // responses exceed, and then collects everything again and again. That halves the rate.
   if (READ_MANY_BYTES.includes(process.argv[2]))
     v8.setFlagsFromString('--heap-growing-percent=300');
-  // A checkout's TypeScript is stripped and compiled once: later starts take half the time and 20
-  // MiB less. (This file is JavaScript so that they do without the stripper.) Where the cache
-  // cannot be written all works without it. Tests start the nodes of a package often, too.
+  // Tests start a checkout's command, and the local nodes of a package, so often that their code is
+  // compiled only once. Where the cache cannot be written, all works without it.
   const modules = path.join(root, 'node_modules');
   if (isCheckout ? existsSync(modules) : isDevNode)
     module.enableCompileCache(path.join(modules, '.cache', 'walrus'));

@@ -45,7 +45,7 @@ buildSync({
     js: `'use strict'; const bundleUrl = require('node:url').pathToFileURL(__filename).href;`,
   },
 });
-execFileSync(process.execPath, ['scripts/image/bundleDev.ts', DIST], {
+execFileSync(process.execPath, ['scripts/bundle/forPackage.ts', DIST], {
   cwd: ROOT,
   stdio: 'inherit',
 });

@@ -2,7 +2,7 @@
 import fs from 'node:fs';
 import path from 'node:path';
 
-const COMPILED = /\.(?:c?js|d\.ts)$/;
+const COMPILED = /\.(?:c?js|js\.map|d\.ts)$/;
 /** The output of `npm run site`, whose scripts are not the compiler's. */
 const SITE = 'site';
 

@@ -9,7 +9,6 @@ import { testInFull } from '../../base/testing/testInFull.ts';
 import { Cluster, WHOLE_MS_MAX } from '../launcher/cluster.ts';
 import { waitFor } from '../../scripts/tools/wait.ts';
 import { waitForOutput, walrus } from '../cli/walrus.ts';
-import { WALRUS } from '../launcher/nodeProcess.ts';
 
 const TEST_MS_MAX = 180_000;
 const root = fs.mkdtempSync(path.join(os.tmpdir(), 'walrus-limits-'));
@@ -26,7 +25,9 @@ function testAt(constants: readonly string[], max: number, body: () => Promise<v
       if (!url.endsWith('/state/limits.ts')) return loaded;
       return { ...loaded, source: String(loaded.source).replace(/(${names}) = .*/g, '$1 = ${max};') };
     } });`;
-  const command = ['--import', `data:text/javascript,${encodeURIComponent(hook)}`, WALRUS, 'node'];
+  const preload = `data:text/javascript,${encodeURIComponent(hook)}`;
+  // The hook cannot find the module in a bundle.
+  const command = ['--import', preload, path.resolve('cli/main.ts'), 'node'];
   testInFull(
     `the advice at ${names} works`,
     async () => {

@@ -113,7 +113,7 @@ function program(root: string, version: string): TarEntry[] {
   const tsc = path.join(root, 'node_modules', 'typescript', 'bin', 'tsc6');
   const args = ['-p', 'tsconfig.build.json', '--outDir', compiled.path, '--declaration', 'false'];
   execFileSync(process.execPath, [tsc, ...args], { cwd: root, stdio: ['ignore', 2, 2] });
-  execFileSync(process.execPath, ['scripts/image/bundleDev.ts', compiled.path], {
+  execFileSync(process.execPath, ['scripts/bundle/forPackage.ts', compiled.path], {
     cwd: root,
     stdio: ['ignore', 2, 2],
   });

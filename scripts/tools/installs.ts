@@ -21,13 +21,15 @@ const WANTED = [
   'dist/client/index.cjs',
   'dist/cli/dev/index.cjs',
   'dist/node/io/embedded/index.cjs',
+  'dist/bundle/main.js',
+  'dist/bundle/main.js.map',
   'cli/walrus.mjs',
   'cli/kubectl-walrus.mjs',
   ...['index.html', 'main.js', 'worker.js', 'style.css', 'logo.svg', 'licenses.txt'].map(
     (name) => `dist/console/${name}`,
   ),
 ];
-const COMPILED = /^dist\/(?!.*(?:\.test\.|\/testing\/|\/sim\/)).*\.(?:js|d\.ts)$/;
+const COMPILED = /^dist\/(?!.*(?:\.test\.|\/testing\/|\/sim\/)).*\.(?:js|js\.map|d\.ts)$/;
 
 /**
  * Packs the checkout. @returns The file, which holds compiled code with its types and the
