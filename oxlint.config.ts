@@ -1,6 +1,6 @@
 /**
- * The linter's rules: typescript-eslint's `strictTypeChecked`, and ours. The few that oxlint lacks
- * are in eslint.config.mjs.
+ * The linter's rules: typescript-eslint's `strictTypeChecked`, and ours. Those, and the two that
+ * oxlint lacks, are in scripts/lint.
  */
 import { defineConfig } from 'oxlint';
 import type { DummyRuleMap } from 'oxlint';
@@ -52,6 +52,7 @@ const WITHOUT_TYPES: DummyRuleMap = {
   'typescript/triple-slash-reference': 'error',
   'typescript/unified-signatures': 'error',
   'walrus/no-compressed-syntax': 'error',
+  'walrus/no-unused-destructured': 'error',
 };
 
 const WITH_TYPES: DummyRuleMap = {
@@ -111,6 +112,7 @@ const WITH_TYPES: DummyRuleMap = {
   'typescript/switch-exhaustiveness-check': ['error', { considerDefaultExhaustiveForUnions: true }],
   'typescript/unbound-method': 'error',
   'typescript/use-unknown-in-catch-callback-variable': 'error',
+  'walrus/no-unsafe-in': 'error',
 };
 
 /** Names that bring time, randomness or the outside into code that must be deterministic. */
@@ -141,7 +143,7 @@ const DETERMINISTIC: DummyRuleMap = {
 export default defineConfig({
   ignorePatterns: ['dist/**', '**/*.cjs'],
   plugins: ['typescript'],
-  jsPlugins: ['./scripts/lintRules.ts'],
+  jsPlugins: ['./scripts/lint/plugin.ts'],
   categories: { correctness: 'off' },
   options: { typeAware: true, reportUnusedDisableDirectives: 'error' },
   rules: { ...SIZE, ...WITHOUT_TYPES },

@@ -17,9 +17,8 @@ const SIMULATION = row('sim', 1, 'npm run sim -- --seed 1 --count 20 --jobs 2');
 /** `npm run check`. The longest static check comes first, so that the others run beside it. */
 export const CHECK = {
   checks: [
+    row('lint', 1.5, 'oxlint --deny-warnings'),
     row('format', 0.2, 'oxfmt --check'),
-    row('lint/eslint', 1, 'eslint --max-warnings 0 .'),
-    row('lint/oxlint', 1, 'oxlint --deny-warnings'),
     row('types', 1, 'tsc -p tsconfig.json'),
     row('types-pure', 0.2, 'tsc -p tsconfig.pure.json'),
     row('types-web', 0.2, 'tsc -p console/tsconfig.json'),

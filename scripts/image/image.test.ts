@@ -145,7 +145,7 @@ describe('productionPackages()', () => {
     const packages = productionPackages(lock, thisMachine().platform);
     for (const name of Object.keys(dependencies))
       expect(packages).toContain(`node_modules/${name}`);
-    for (const name of ['jest', 'typescript', 'eslint', 'knip'])
+    for (const name of ['jest', 'typescript', 'oxlint', 'knip'])
       expect(packages).not.toContain(`node_modules/${name}`);
     for (const folder of packages) expect(fs.existsSync(path.join(ROOT, folder))).toBe(true);
   });

@@ -1,7 +1,7 @@
-/** This project's own rules for oxlint (oxlint.config.ts). Each forbids some shapes of syntax. */
-import type { RuleTester } from 'oxlint/plugins-dev';
-
-type Rule = Parameters<RuleTester['run']>[1];
+/** This project's own rules for oxlint (oxlint.config.ts). */
+import { NO_UNSAFE_IN } from './noUnsafeIn.ts';
+import { NO_UNUSED_DESTRUCTURED } from './noUnusedDestructured.ts';
+import type { Rule } from './rule.ts';
 
 interface Node {
   readonly range: [number, number];
@@ -36,5 +36,7 @@ export default {
     'no-current-date': forbid({
       "NewExpression[callee.name='Date'][arguments.length=0]": 'Inject a Clock.',
     }),
+    'no-unsafe-in': NO_UNSAFE_IN,
+    'no-unused-destructured': NO_UNUSED_DESTRUCTURED,
   },
 };
