@@ -14,12 +14,15 @@ import { expect, test } from '@jest/globals';
 import { FEATURE_LEVEL_MAX } from '../../base/cluster/features.ts';
 import { unpackArchive } from '../../base/testing/archive.ts';
 import { OPEN_ACCESS } from '../config/accessMode.ts';
+import { SIM_TIMING } from '../sim/simCluster.ts';
 import type { SimClusterOptions } from '../sim/simCluster.ts';
 import type { SimDisk } from '../sim/simDisk.ts';
 import { committedOffsetOf } from '../state/queries.ts';
 import { TieredCluster } from '../testing/tiering/tieredCluster.ts';
 
 const TEST_MS_MAX = 60_000;
+/** Several backups are made and expire before the upgrade is final. */
+const TIMING = { ...SIM_TIMING, upgradeHoldMs: 30_000 };
 const RELEASES = ['0.4.0', '0.5.0', '0.6.0', '0.7.0', '0.8.0', '0.9.0', '0.10.0'];
 
 type Records = Record<string, string[]>;
@@ -86,12 +89,12 @@ test.each(RELEASES)(
   'a node continues from a disk of release %s, acts on its tombstones, and backs up',
   async (release) => {
     const { backedUp, journaled } = recordsOf(release);
-    const world = withBucket(release);
+    const world = withBucket(release, { timing: TIMING });
     fillDisk(world.machine(0).disk, release);
     await world.cluster.startAll();
     expect(world.checker.unused(world.metadata)).not.toEqual([]);
     await expectServed(world, { ...backedUp, ...journaled });
-    await world.until(() => world.metadata.featureLevel === FEATURE_LEVEL_MAX, 900_000);
+    await world.until(() => world.metadata.featureLevel === FEATURE_LEVEL_MAX);
     await world.backUp();
     await world.checkTidy();
     await expectServed(await world.restored({ nodeCount: 1 }), { ...backedUp, ...journaled });
