@@ -12,6 +12,8 @@ import { restore } from '../testing/tiering/topicRestores.ts';
 
 const GROUP = 'q';
 const DELAY_MS_MAX = 120_000;
+/** Twice the time in which the locks of the crashed workers expire. */
+const SETTLING_MS = 60_000;
 const CONFIGS = { 'share.delivery.count.limit': 100, 'share.retry.backoff.ms': 200 };
 
 class JobRun {
@@ -90,7 +92,8 @@ describe.each(['ordered', 'scheduled'] as const)('a restored %s queue', (mode) =
       await restore(world, { topic, withGroups: true });
     }
     await run.produce(world, 100);
-    expect(await run.work(world, 2 * DELAY_MS_MAX, 0)).toBe(0);
+    const lastDueMs = mode === 'scheduled' ? DELAY_MS_MAX : 0;
+    expect(await run.work(world, lastDueMs + SETTLING_MS, 0)).toBe(0);
     if (mode === 'ordered') run.ledger.checkOrdered(false);
     else run.ledger.checkScheduled(false);
   });

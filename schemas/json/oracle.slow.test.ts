@@ -21,7 +21,9 @@ const CORRUPTION_COUNT = 1000;
 const DRAFT_6_FILE = 'node_modules/ajv/dist/refs/json-schema-draft-06.json';
 
 function createAjv(draft: Draft): Pick<Ajv, 'compile' | 'validate' | 'errorsText'> {
-  const options = { strict: false, validateSchema: false, validateFormats: false };
+  // Most validators run only briefly, and optimizing their code takes longer than that.
+  const code = { optimize: false };
+  const options = { strict: false, validateSchema: false, validateFormats: false, code };
   // The package is CommonJS, and Node's import and jest's wrap it differently.
   if (draft === 4) return new (draft4.default as unknown as typeof Ajv)(options);
   if (draft === 2019) return new Ajv2019(options);

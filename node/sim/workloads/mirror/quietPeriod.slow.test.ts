@@ -8,8 +8,9 @@ import { ENTRY, Trial } from './trial.ts';
 const MINUTE_MS = 60_000;
 
 async function mirrored(ageMs: number) {
-  const trial = await new Trial().start();
-  await trial.cluster.run(11 * MINUTE_MS); // the simulated wall clock begins at 0
+  const trial = new Trial();
+  trial.cluster.scheduler.skipTo(11 * MINUTE_MS); // the simulated wall clock begins at 0
+  await trial.start();
   const log = trial.sourceLog('a');
   const sides = trial.sides();
   const { clock } = sides.world;
