@@ -159,15 +159,19 @@ export const COMMANDS: readonly CommandEntry[] = entriesOf({
     },
     'queue failed': {
       summary: 'Lists the failed records of a queue without a dead-letter topic.',
-      load: async () => (await import('./commands/queue.ts')).queueFailed,
+      load: async () => (await import('./commands/queueFailed.ts')).queueFailed,
+    },
+    'queue letters': {
+      summary: "Lists a queue's dead letters that wait for a redrive.",
+      load: async () => (await import('./commands/queueFailed.ts')).queueLetters,
     },
     'queue discard': {
-      summary: 'Gives up the failed records that a queue keeps.',
-      load: async () => (await import('./commands/queue.ts')).queueDiscard,
+      summary: "Gives up a queue's failed records or dead letters.",
+      load: async () => (await import('./commands/queueFailed.ts')).queueDiscard,
     },
     'queue redrive': {
       summary: "Delivers a queue's failed records to it again.",
-      load: async () => (await import('./commands/queue.ts')).queueRedrive,
+      load: async () => (await import('./commands/queueFailed.ts')).queueRedrive,
     },
     'queue reset': {
       summary: 'Purges a queue, or delivers its records again.',

@@ -28,6 +28,10 @@ import type { TableOptions } from './consumer/table.ts';
 import { Queue } from './queue/queue.ts';
 import { QueueAdmin } from './queue/queueAdmin.ts';
 import { type QueueOptions, checkQueueOptions } from './queue/queueOptions.ts';
+import type { LetterClient } from './queue/letters/letterReader.ts';
+import { discard, listDeadLetters, redrive } from './queue/redrive.ts';
+import type { DeadLetter, RedriveOptions, RedriveResult } from './queue/redrive.ts';
+import type { JobFilter, JobSelection } from './queue/selection.ts';
 import { Series } from './queue/recurring/series.ts';
 import type { Transaction } from './transaction/transaction.ts';
 import { Transactions } from './transaction/transactions.ts';
@@ -74,6 +78,7 @@ export class Client {
   readonly #consumers = new Set<Reader>();
   readonly #queues = new Set<Queue>();
   readonly #queueAdmin: QueueAdmin;
+  readonly #letters: LetterClient;
   readonly #transactions: Transactions;
   readonly #topicFacts = new Map<string, TopicFacts>();
   #topicFactsSinceMs = -Infinity;
@@ -98,7 +103,13 @@ export class Client {
     const metadata = new MetadataCache(world, this.#pool, requestTimeoutMs);
     this.#context = { world, pool: this.#pool, metadata, sent: new SentRecords() };
     this.admin = new Admin(world, this.#pool, requestTimeoutMs);
-    this.#queueAdmin = new QueueAdmin(new AdminRequests(world, this.#pool, requestTimeoutMs));
+    const requests = new AdminRequests(world, this.#pool, requestTimeoutMs);
+    this.#queueAdmin = new QueueAdmin(requests);
+    this.#letters = {
+      requests,
+      consumer: (given) => this.consumer(given),
+      producer: (given) => this.producer(given),
+    };
     this.#transactions = new Transactions(this.#context, (...args) => this.#producerIn(...args));
   }
 
@@ -239,6 +250,31 @@ export class Client {
     const queue: Queue = new Queue(context, checked, () => this.#queues.delete(queue));
     this.#queues.add(queue);
     return queue;
+  }
+
+  /**
+   * Delivers failed jobs to a queue again: those that it keeps, and its dead letters.
+   * @throws {WalrusError} GROUP_NOT_FOUND, LIMIT_REACHED; NOT_AUTHORIZED if the configs are hidden;
+   *   OFFSET_OUT_OF_RANGE if `ifGone` is needed.
+   */
+  redrive(group: string, options: RedriveOptions = {}): Promise<RedriveResult> {
+    return redrive(this.#letters, group, options);
+  }
+
+  /**
+   * Gives failed jobs and dead letters up, so that no redrive takes them. No record is deleted.
+   * @throws {WalrusError} GROUP_NOT_FOUND, LIMIT_REACHED, NOT_AUTHORIZED
+   */
+  discard(group: string, selection: JobSelection = {}): Promise<{ readonly discarded: number }> {
+    return discard(this.#letters, group, selection);
+  }
+
+  /**
+   * Lists the first 1,000 dead letters that no redrive or discard has handled.
+   * @throws {WalrusError} GROUP_NOT_FOUND, NOT_AUTHORIZED
+   */
+  listDeadLetters(group: string, filter: JobFilter = {}): Promise<DeadLetter[]> {
+    return listDeadLetters(this.#letters, group, filter);
   }
 
   #opened<Opened extends Reader>(consumer: Opened): Opened {

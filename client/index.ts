@@ -76,6 +76,8 @@ export type { Job, JobPlace } from './queue/job.ts';
 export type { Recurrence } from './queue/recurring/occurrence.ts';
 export type { Schedule } from './queue/recurring/schedule.ts';
 export type { JobHandler, Queue } from './queue/queue.ts';
+export type { DeadLetter, RedriveOptions, RedriveResult } from './queue/redrive.ts';
+export type { JobFilter, JobSelection } from './queue/selection.ts';
 export type { QueueChanges } from './queue/queueAdmin.ts';
 export type { QueueConfigs, QueueOptions } from './queue/queueOptions.ts';
 export type {

@@ -144,6 +144,8 @@ export interface Facts {
 export interface QueueFacts {
   readonly group: string;
   readonly isPaused: boolean;
+  /** At most so many wait for a redrive. */
+  readonly deadLetters?: number | undefined;
   readonly blockedKeys: number;
   readonly overdueMs: number;
   readonly runningMs: number;

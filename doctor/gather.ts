@@ -2,6 +2,7 @@
  * Gathers the facts for `walrus doctor` and for the console, so that both reach the same verdict.
  * They differ only in how they reach the nodes. A failure only leaves facts out.
  */
+import { redriveGroupOf } from '../base/cluster/letterMarks.ts';
 import { withStalls } from '../base/cluster/groupStalls.ts';
 import { SCHEMAS_TOPIC } from '../base/cluster/schemaRegistry.ts';
 import { orNull } from '../base/orNull.ts';
@@ -144,8 +145,8 @@ async function recordFacts(
   const nowMs = clock.wallMs();
   return {
     segments,
-    groups: null,
     ...groups,
+    groups: groups && withoutRedrives(groups.groups, queues),
     queues,
     ...(schemaGap && { schemaGap }),
     departures: (nodes ?? []).flatMap(({ nodeId, departure }) =>
@@ -196,6 +197,15 @@ async function groupFacts(
   return { groups: found.flat(), ...(all.length > names.length && { groupCount: all.length }) };
 }
 
+/** The group that tracks a queue's dead letters has no consumers, and the queue reports its lag. */
+function withoutRedrives(
+  groups: Facts['groups'],
+  queues: readonly QueueFacts[] | null,
+): Facts['groups'] {
+  const trackers = new Set(queues?.map(({ group }) => redriveGroupOf(group)));
+  return groups?.filter(({ group }) => !trackers.has(group)) ?? null;
+}
+
 /** @throws {WalrusError} if the queues cannot be listed. */
 async function queueFacts(
   source: QueueSource | undefined,
@@ -204,11 +214,15 @@ async function queueFacts(
   if (source === undefined) return null;
   const names = (await source.listQueues()).slice(0, GROUP_COUNT_MAX);
   return await mapAtOnce(names, concurrency, async (group) => {
-    const { configs = [], partitions = [] } = (await orNull(source.describeQueue(group))) ?? {};
+    const {
+      configs = [],
+      partitions = [],
+      deadLetters,
+    } = (await orNull(source.describeQueue(group))) ?? {};
     const { blockedKeys, overdueMs, runningMs } = totalBacklogOf(partitions);
     const isPaused = configs.some(
       ({ name, value }) => name === 'share.delivery.paused' && value === 'true',
     );
-    return { group, isPaused, blockedKeys, overdueMs, runningMs };
+    return { group, isPaused, deadLetters, blockedKeys, overdueMs, runningMs };
   });
 }

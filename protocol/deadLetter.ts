@@ -18,11 +18,6 @@ export interface LetterPlace {
   readonly offset: number;
 }
 
-/** The group whose committed offsets say which letters a redrive has handled. */
-export function redriveGroupOf(queue: string): string {
-  return `${queue}.redrive`;
-}
-
 /**
  * @param textOf - Returns a header's value; empty if it is missing.
  * @returns null unless the headers are those of a letter of this queue.
@@ -49,4 +44,13 @@ export function hasCopy(letter: {
   return (
     (key ?? value) !== null || headers.some((each) => !each.key.startsWith(DEAD_LETTER_PREFIX))
   );
+}
+
+/** What a letter's headers say about the failure. */
+export function readLetterFailure(textOf: (header: string) => string): {
+  deliveryCount: number;
+  reason: string;
+} {
+  const count = /^\d{1,9}$/.exec(textOf(DEAD_LETTER_HEADER.deliveryCount))?.[0] ?? 0;
+  return { deliveryCount: Number(count), reason: textOf(DEAD_LETTER_HEADER.message) };
 }

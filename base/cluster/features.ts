@@ -19,6 +19,8 @@ export const FEATURES = {
   leaseExtensions: 11,
   /** A promotion brings the failed, retrying and waiting jobs of the source's queues. */
   importedQueues: 11,
+  /** Single jobs and dead letters can be found by key, redriven and discarded. */
+  chosenJobs: 11,
   /** A forwarded batch says how long it may wait for its segment to open. */
   leaderWaits: 11,
   /** Offsets remember how many partitions their topic had at the group's first commit. */

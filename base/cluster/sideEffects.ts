@@ -13,7 +13,7 @@ interface TopicReader {
   readonly isAbandoned: boolean;
 }
 
-type QueuePartition = Readonly<Record<'locked' | 'redrivable', number>>;
+type QueuePartition = Readonly<Record<'locked' | 'redrivable' | 'waiting', number>>;
 
 /** Names the groups and queues that still need a topic, or may need it. */
 export function topicReaderEffects(readers: readonly TopicReader[]): string[] {
@@ -33,13 +33,21 @@ export function topicReaderEffects(readers: readonly TopicReader[]): string[] {
 export function queueProgressEffects(partitions: readonly QueuePartition[]): string[] {
   const locked = partitions.reduce((sum, each) => sum + each.locked, 0);
   const failed = partitions.reduce((sum, each) => sum + each.redrivable, 0);
+  const waiting = partitions.reduce((sum, each) => sum + each.waiting, 0);
   const effects: string[] = [];
   if (locked > 0)
     effects.push(
       `workers are processing ${counted(locked, 'record')}, and may repeat or skip jobs`,
     );
   if (failed > 0) effects.push(`${counted(failed, 'failed record')} can no longer be redriven`);
+  if (waiting > 0)
+    effects.push(`it has ${counted(waiting, 'job')} scheduled, or waiting behind an earlier one`);
   return effects;
+}
+
+/** Says what deleting the group `QUEUE.redrive` does. */
+export function redriveGroupEffect(queue: string): string {
+  return `it records which dead letters of queue ${quoted(queue)} are handled, so the next redrive would run finished jobs again`;
 }
 
 /** Says that removing deny ACLs grants access rather than revoking it. */

@@ -1,4 +1,6 @@
 /** `walrus group ...`. */
+import { redrivenQueueOf } from '../../base/cluster/letterMarks.ts';
+import { redriveGroupEffect } from '../../base/cluster/sideEffects.ts';
 import { quoted } from '../../base/text/quoting.ts';
 import type {
   Admin,
@@ -10,6 +12,7 @@ import type {
 import type { CommandBody, CommandContext } from '../command.ts';
 import { ageText } from '../../base/text/ageText.ts';
 import { argumentOf, isGiven, textOf } from '../command.ts';
+import { YES_FLAG, confirmEffects } from '../destructive/confirm.ts';
 import { memberRows } from '../output/groupMembers.ts';
 import { UsageError } from '../parsing/usageError.ts';
 import { POSITIONS, startPosition, withDateHint } from '../parsing/values.ts';
@@ -212,7 +215,7 @@ async function move(
 
 export const groupDelete: CommandBody = {
   args: [NAME],
-  flags: {},
+  flags: YES_FLAG,
   notes: [
     'Fails if the group has members or is a queue, and while its coordinator is unavailable.',
     'A consumer that assigns partitions itself is not a member, so nothing detects it.',
@@ -220,6 +223,12 @@ export const groupDelete: CommandBody = {
   async run(context) {
     const group = argumentOf(context, 0);
     const client = await context.client();
+    const queue = redrivenQueueOf(group);
+    if (queue !== null)
+      await confirmEffects(context, 'Delete the group', async (admin) => {
+        await admin.describeQueue(queue);
+        return [redriveGroupEffect(queue)];
+      });
     await client.admin.deleteGroup(group);
     context.output.result({ group, isDeleted: true }, `deleted group ${quoted(group)}`);
     return undefined;

@@ -1,6 +1,6 @@
 /**
- * `walrus queue ...`. With `--json`: the names, `{ configs, partitions }`, the new offsets,
- * the failed records, `{ discarded }`, `{ redriven, appended, skipped }` or `{ group, isDeleted }`.
+ * `walrus queue ...`. With `--json`: the names, `{ configs, partitions }`, the new offsets
+ * or `{ group, isDeleted }`.
  */
 import { flagDurationMs } from '../parsing/numberFlags.ts';
 import { ageText } from '../../base/text/ageText.ts';
@@ -8,7 +8,6 @@ import { counted } from '../../base/text/counted.ts';
 import { GROUP_CONFIGS, QUEUE_MODES } from '../../base/configs/groupConfigs.ts';
 import { quoted } from '../../base/text/quoting.ts';
 import type { QueueConfigs } from '../../client/queue/queueOptions.ts';
-import { redrive } from '../../client/queue/redrive.ts';
 import {
   type CommandBody,
   type CommandContext,
@@ -27,7 +26,10 @@ import { queueProgressEffects } from '../../base/cluster/sideEffects.ts';
 
 export const NAME = { name: 'QUEUE', description: "the queue's group" };
 export const HINTS = { GROUP_NOT_FOUND: 'see `walrus queue list`' };
-const DRY_RUN = { 'dry-run': { kind: 'switch', description: 'Changes nothing.' } } as const;
+export const KEY_FLAG = {
+  key: { kind: 'text', value: 'KEY', description: 'Only the jobs with exactly this key.' },
+} as const;
+export const DRY_RUN = { 'dry-run': { kind: 'switch', description: 'Changes nothing.' } } as const;
 
 /** The flags that take a time, and their configs. */
 const TIMES = {
@@ -75,6 +77,8 @@ async function describe(context: CommandContext): Promise<undefined> {
     ['TOPIC', 'PARTITION', 'START', 'BACKLOG', 'LOCKED', 'RETRYING', 'FAILED', 'WAITING', 'OLDEST'],
     ...rows,
   ]);
+  if (context.output.isJson) return;
+  const { deadLetters = 0 } = found;
   const configs = found.configs
     .filter(({ isDefault }) => !isDefault)
     .map(({ name, value }) => `${name}=${value}`);
@@ -84,11 +88,16 @@ async function describe(context: CommandContext): Promise<undefined> {
   const redrivable = sum('redrivable');
   const blockedKeys = sum('blockedKeys');
   const kept = redrivable === 0 ? '' : `; \`walrus queue failed\` lists ${redrivable}`;
-  if (!context.output.isJson && failed > 0)
+  if (failed > 0)
     context.output.result(null, ['', `gave up on ${counted(failed, 'record')} so far${kept}`]);
-  if (!context.output.isJson && blockedKeys > 0)
+  if (blockedKeys > 0)
     context.output.result(null, `failed jobs hold up ${counted(blockedKeys, 'key')}`);
-  if (!context.output.isJson && configs.length > 0) context.output.result(null, ['', ...configs]);
+  if (deadLetters > 0)
+    context.output.result(
+      null,
+      `\`walrus queue letters\` lists up to ${counted(deadLetters, 'dead letter')}`,
+    );
+  if (configs.length > 0) context.output.result(null, ['', ...configs]);
 }
 
 export const queueAlter: CommandBody = {
@@ -194,91 +203,6 @@ export const queueReset: CommandBody = {
       ...starts.map(({ topic, partition, offset }) => [topic, partition, offset].map(String)),
     ]);
     if (dryRun) context.output.note('Dry run: nothing was changed');
-    return undefined;
-  },
-};
-
-export const queueFailed: CommandBody = {
-  args: [NAME],
-  flags: {
-    skip: { kind: 'integer', value: 'N', min: 0, description: 'Leaves out the latest N records.' },
-  },
-  hints: HINTS,
-  notes: [
-    'It lists up to 1,000 records, the latest first. `walrus queue redrive` tries all again.',
-  ],
-  async run(context) {
-    const { admin } = await context.client();
-    const skip = integerOf(context, 'skip') ?? 0;
-    const found = await admin.listFailed(argumentOf(context, 0), skip);
-    const rows = found.records.map(({ topic, partition, offset, deliveryCount, ...each }) => [
-      ...[topic, partition, offset].map(String),
-      ...(each.failedAtMs === 0
-        ? ['-', '-', '-']
-        : [String(deliveryCount), new Date(each.failedAtMs).toISOString(), quoted(each.reason)]),
-    ]);
-    context.output.table(found, [
-      ['TOPIC', 'PARTITION', 'OFFSET', 'DELIVERIES', 'FAILED', 'REASON'],
-      ...rows,
-    ]);
-    if (found.total === 0)
-      context.output.note('If the queue has a dead-letter topic, its failed records are there.');
-    const next = skip + rows.length;
-    if (next < found.total) context.output.note(`${found.total - next} more: add --skip ${next}`);
-    return undefined;
-  },
-};
-
-export const queueDiscard: CommandBody = {
-  args: [NAME],
-  flags: {},
-  hints: HINTS,
-  notes: ['The records stay in their topic, and dead letters in theirs.'],
-  async run(context) {
-    const { admin } = await context.client();
-    const { discarded } = await admin.discardFailed(argumentOf(context, 0));
-    context.output.result({ discarded }, `discarded ${counted(discarded, 'record')}`);
-    return undefined;
-  },
-};
-
-export const queueRedrive: CommandBody = {
-  args: [NAME],
-  flags: {
-    'if-gone': {
-      kind: 'text',
-      value: 'ACTION',
-      description:
-        "For a record that its topic no longer has: `append` the letter's copy, which other groups see too, or `skip` it. Default: stop.",
-    },
-    ...DRY_RUN,
-  },
-  hints: {
-    ...HINTS,
-    OFFSET_OUT_OF_RANGE:
-      'continue with `--if-gone append`, which writes the copy to the topic for all its groups, or `--if-gone skip`',
-  },
-  notes: [
-    'Only this queue gets the records again. The consumer group `QUEUE.redrive` remembers which letters are done.',
-  ],
-  async run(context) {
-    const dryRun = isGiven(context, 'dry-run');
-    const ifGone = textOf(context, 'if-gone');
-    if (ifGone !== undefined && ifGone !== 'append' && ifGone !== 'skip')
-      throw new UsageError(`--if-gone must be append or skip, not ${JSON.stringify(ifGone)}`);
-    const result = await redrive(await context.client(), argumentOf(context, 0), {
-      dryRun,
-      ifGone,
-    });
-    context.output.result(
-      result,
-      `${dryRun ? 'would redrive' : 'redrove'} ${counted(result.redriven, 'record')}`,
-    );
-    if (result.appended > 0) context.output.note(`${result.appended} of them by appending a copy`);
-    if (result.skipped > 0)
-      context.output.warn(
-        `skipped ${counted(result.skipped, 'letter')} whose record or topic is gone`,
-      );
     return undefined;
   },
 };

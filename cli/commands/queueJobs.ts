@@ -7,9 +7,9 @@ import type { JobState } from '../../client/index.ts';
 import { type CommandBody, argumentOf, textOf } from '../command.ts';
 import { UsageError } from '../parsing/usageError.ts';
 import { placeOf } from './group.ts';
-import { HINTS, NAME } from './queue.ts';
+import { HINTS, KEY_FLAG, NAME } from './queue.ts';
 
-const JOB_STATES: readonly JobState[] = ['running', 'retrying', 'scheduled'];
+const JOB_STATES: readonly JobState[] = ['running', 'retrying', 'scheduled', 'waiting'];
 
 export const queueJobs: CommandBody = {
   args: [NAME],
@@ -21,14 +21,17 @@ export const queueJobs: CommandBody = {
       choices: JOB_STATES,
       default: 'running',
     },
+    ...KEY_FLAG,
   },
   hints: HINTS,
   notes: [
-    'It lists up to 200 jobs: those that have been running for the longest, or those that are due first. WORKER and ERROR are those of the running or the last attempt.',
+    'It lists up to 200 jobs: those that have been running for the longest, or those that are due first. WORKER and ERROR are those of the running or the last attempt. A job is `waiting` for a worker, or for an earlier job of its key.',
   ],
   async run(context) {
     const state = JOB_STATES.find((each) => each === textOf(context, 'state')) ?? 'running';
-    const found = await (await context.client()).admin.listJobs(argumentOf(context, 0), state);
+    const { admin } = await context.client();
+    const filter = { key: textOf(context, 'key') };
+    const found = await admin.listJobs(argumentOf(context, 0), state, filter);
     const rows = found.jobs.map(({ topic, partition, offset, key, atMs, ...each }) => [
       `${topic}/${partition}`,
       String(offset),
@@ -42,7 +45,9 @@ export const queueJobs: CommandBody = {
       ['PARTITION', 'OFFSET', 'KEY', 'ATTEMPTS', time, 'WORKER', 'ERROR'],
       ...rows,
     ]);
-    if (found.total > rows.length) context.output.note(`These are the first of ${found.total}.`);
+    if (found.isPartial === true) context.output.note('The search ended early: there may be more.');
+    else if (found.total > rows.length)
+      context.output.note(`These are the first of ${found.total}.`);
     return undefined;
   },
 };

@@ -27,6 +27,7 @@ import type { TransactionDescription } from '../../protocol/client/transactions.
 import { NON_EMPTY_STRING, checkArgument } from '../../base/arguments.ts';
 import type { FailoverOptions } from './mirrorFailover.ts';
 import { QueueAdmin, type QueueChanges } from '../queue/queueAdmin.ts';
+import type { JobFilter, JobSelection } from '../queue/selection.ts';
 import type { RecordPlace } from '../queue/requeue.ts';
 import type { CommittedOffset, OffsetReset } from './offsetReset.ts';
 import type { AclChanges, NewUser } from './access.ts';
@@ -295,8 +296,8 @@ export class Admin {
    * longest, or those that are due first.
    * @throws {WalrusError} GROUP_NOT_FOUND
    */
-  listJobs(group: string, state: JobState): Promise<ListedJobs> {
-    return this.#queues.jobs(group, state);
+  listJobs(group: string, state: JobState, filter: JobFilter = {}): Promise<ListedJobs> {
+    return this.#queues.jobs(group, state, filter);
   }
 
   /**
@@ -329,18 +330,18 @@ export class Admin {
    * @param skip - How many of the latest to leave out.
    * @throws {WalrusError} GROUP_NOT_FOUND
    */
-  listFailed(group: string, skip = 0): Promise<FailedRecords> {
-    return this.#queues.failed(group, skip);
+  listFailed(group: string, skip = 0, filter: JobFilter = {}): Promise<FailedRecords> {
+    return this.#queues.failed(group, skip, filter);
   }
 
-  /** Delivers all records that `listFailed` has to the queue again, as if they were new. */
-  redriveFailed(group: string): Promise<FailedResolution> {
-    return this.#queues.resolveFailed(group, 'redrive');
+  /** Delivers records that `listFailed` has to the queue again, by default all, as if new. */
+  redriveFailed(group: string, selection: JobSelection = {}): Promise<FailedResolution> {
+    return this.#queues.resolveFailed(group, 'redrive', selection);
   }
 
-  /** Gives up all records that `listFailed` has. They stay in their topic. */
-  discardFailed(group: string): Promise<FailedResolution> {
-    return this.#queues.resolveFailed(group, 'discard');
+  /** Gives up records that `listFailed` has, by default all. They stay in their topic. */
+  discardFailed(group: string, selection: JobSelection = {}): Promise<FailedResolution> {
+    return this.#queues.resolveFailed(group, 'discard', selection);
   }
 
   /**

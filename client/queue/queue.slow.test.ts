@@ -12,7 +12,6 @@ import { DEAD_LETTER_HEADER } from '../../protocol/deadLetter.ts';
 import { onAbort } from '../abort.ts';
 import { json, utf8 } from '../serializers.ts';
 import type { QueueOptions } from './queueOptions.ts';
-import { redrive } from './redrive.ts';
 
 const world = new QueueCluster(2);
 beforeAll(() => world.start());
@@ -72,7 +71,7 @@ test.each([true, false])(
       .map(({ headers }) => headers[DEAD_LETTER_HEADER.message]);
     expect(messages.sort().join()).toMatch(/Broken.*Cannot deserialize.*Hopeless/);
     for (const dryRun of [true, false, false]) {
-      expect(await world.wait(redrive(client, topic, { dryRun }))).toEqual({
+      expect(await world.wait(client.redrive(topic, { dryRun }))).toEqual({
         redriven: 3,
         appended: 0,
         skipped: 0,
@@ -96,15 +95,16 @@ async function failed(...values: string[]) {
 }
 
 test.each([
-  ['append', { redriven: 2, appended: 1, skipped: 0 }],
-  ['skip', { redriven: 1, appended: 0, skipped: 1 }],
+  ['append', { redriven: 1, appended: 1, skipped: 0 }],
+  ['skip', { redriven: 0, appended: 0, skipped: 1 }],
 ] as const)('a redrive must be told to %s a record that is gone', async (ifGone, result) => {
   const { client, topic, status } = await failed('a', 'b');
   await world.wait(world.ask(APIS.DeleteRecords, { topic, partition: 0, beforeOffset: offset(1) }));
   await world.pass(100);
-  await expect(world.wait(redrive(client, topic))).rejects.toThrow('only its dead letter is left');
-  expect(await world.wait(redrive(client, topic, { ifGone }))).toEqual(result);
-  expect((await status())?.backlog).toBe(result.redriven);
+  await expect(world.wait(client.redrive(topic))).rejects.toThrow('only its dead letter is left');
+  expect((await status())?.backlog).toBe(1); // that letter has blocked no other
+  expect(await world.wait(client.redrive(topic, { ifGone }))).toEqual(result);
+  expect((await status())?.backlog).toBe(1 + result.redriven);
   client.abort();
 });
 
@@ -130,7 +130,7 @@ test('without a dead-letter topic, all failed jobs are listed and redriven', asy
   await world.pass(16_000);
   isBroken = false;
   for (const redriven of [10_010, 0])
-    expect(await world.wait(redrive(client, topic))).toMatchObject({ redriven, skipped: 0 });
+    expect(await world.wait(client.redrive(topic))).toMatchObject({ redriven, skipped: 0 });
   while ((await status())?.backlog !== 0) await world.pass(200);
   expect([done.length, await status()]).toMatchObject([10_010, { failed: 10_025, redrivable: 0 }]);
   expect(blockedQueuesOf(world.metadata)).toEqual([]);
@@ -149,16 +149,16 @@ test('a redrive takes no other record for one of a deleted topic', async () => {
   await world.wait(client.admin.createTopic({ name: topic }));
   await world.wait(client.producer({ topic }).then((to) => to.deliver({ key: 'k', value: 'b' })));
   await open();
-  await expect(world.wait(redrive(client, topic))).rejects.toThrow('only its dead letter is left');
+  await expect(world.wait(client.redrive(topic))).rejects.toThrow('only its dead letter is left');
   client.abort();
 });
 
 test('a redrive stops at a full queue, and continues without duplicates', async () => {
   const { client, topic, open, status } = await failed(...Array<string>(12_500).fill('a'));
-  await expect(world.wait(redrive(client, topic))).rejects.toMatchObject({ code: 'LIMIT_REACHED' });
+  await expect(world.wait(client.redrive(topic))).rejects.toMatchObject({ code: 'LIMIT_REACHED' });
   let count = 0;
   void (await open({ concurrency: 1000 })).run(() => (count += 1));
-  expect((await world.wait(redrive(client, topic))).redriven).toBe(500);
+  expect((await world.wait(client.redrive(topic))).redriven).toBe(500);
   while ((await status())?.backlog !== 0) await world.pass(200);
   expect(count).toBe(12_500);
   client.abort();

@@ -25,12 +25,15 @@ import {
   type ListedJobs,
   type QueueDescription,
 } from '../../protocol/client/queues.ts';
+import type { Api } from '../../protocol/client/codec.ts';
 import { checkGroupName } from '../../protocol/topicName.ts';
 import { type AdminRequests, explainVersion } from '../admin/adminRequests.ts';
 import { type CommittedOffset, type OffsetReset, OffsetResetter } from '../admin/offsetReset.ts';
 import { TopicAdmin } from '../admin/topicAdmin.ts';
 import { MODE, type QueueConfigs, type QueueOptions } from './queueOptions.ts';
 import { type RecordPlace, checkPlace, requeue } from './requeue.ts';
+import { SELECTION_KINDS, checkFilter, checkSelection } from './selection.ts';
+import type { JobFilter, JobSelection } from './selection.ts';
 
 /** What `alterQueue` changes. */
 export type QueueChanges = Pick<QueueOptions, 'mode' | 'deadLetterTopic' | 'configs'>;
@@ -154,21 +157,39 @@ export class QueueAdmin {
     await requeue(this.#requests, group, records);
   }
 
-  async failed(group: string, skip: number): Promise<FailedRecords> {
+  async failed(group: string, skip: number, filter: JobFilter): Promise<FailedRecords> {
     checkGroupName(group);
     checkArgument('The second argument of listFailed()', skip, wholeNumber(0, 2 ** 31));
-    return await this.#requests.callNew(APIS.ListFailed, { group, skip });
+    const { key } = checkFilter('listFailed()', filter);
+    return await this.#callWith(APIS.ListFailed, { group, skip, key }, key);
   }
 
-  async resolveFailed(group: string, action: FailedAction): Promise<FailedResolution> {
+  async resolveFailed(
+    group: string,
+    action: FailedAction,
+    selection: JobSelection,
+  ): Promise<FailedResolution> {
     checkGroupName(group);
-    return await this.#requests.callNew(APIS.ResolveFailed, { group, action });
+    const options = { call: `${action}Failed()`, kinds: SELECTION_KINDS };
+    const { key, jobs } = checkSelection<JobSelection>(options, selection);
+    return await this.#callWith(APIS.ResolveFailed, { group, action, key, jobs }, key ?? jobs);
   }
 
-  async jobs(group: string, state: JobState): Promise<ListedJobs> {
+  async jobs(group: string, state: JobState, filter: JobFilter): Promise<ListedJobs> {
     checkGroupName(group);
     checkArgument('The second argument of listJobs()', state, oneOf(...JOB_STATES));
-    return await this.#requests.callNew(APIS.ListJobs, { group, state });
+    const { key } = checkFilter('listJobs()', filter);
+    const newer = state === 'waiting' ? state : key;
+    return await this.#callWith(APIS.ListJobs, { group, state, key }, newer);
+  }
+
+  /** @param newer - What the previous release's version would drop, and so act on all jobs. */
+  #callWith<Request, Response>(
+    api: Api<Request, Response>,
+    request: Request,
+    newer: unknown,
+  ): Promise<Response> {
+    return this.#requests.callNew({ ...api, downgrades: newer === undefined }, request);
   }
 
   async failJob(group: string, job: RecordPlace, reason: string): Promise<FailedJob> {

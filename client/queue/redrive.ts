@@ -1,201 +1,209 @@
-/**
- * Delivers a queue's dead letters to it again. Their records are requeued where they are, because
- * every other group of the topic would process an appended copy too.
- */
-import { WalrusError, isWalrusError } from '../../base/errors.ts';
+/** Redrives, discards and lists failed jobs, whether the queue keeps them or has written letters. */
+import { BOOLEAN, oneOf } from '../../base/arguments.ts';
+import { WalrusError } from '../../base/errors.ts';
+import { counted } from '../../base/text/counted.ts';
 import { quoted } from '../../base/text/quoting.ts';
-import { totalBacklogOf } from '../../protocol/client/queues.ts';
 import {
-  DEAD_LETTER_PREFIX,
-  hasCopy,
-  readLetterPlace,
-  redriveGroupOf,
-} from '../../protocol/deadLetter.ts';
-import { MIB } from '../../base/units.ts';
-import type { Client } from '../client.ts';
-import { type ConsumedRecord, headersOf } from '../consumer/consumedBatch.ts';
-import type { Consumer } from '../consumer/consumer.ts';
-import { REQUEUE_COUNT, type RecordPlace, byPartition } from './requeue.ts';
+  FAILED_PAGE_COUNT,
+  type FailedAction,
+  type FailedResolution,
+  totalBacklogOf,
+} from '../../protocol/client/queues.ts';
+import { LetterRun, goneError, unhandledAmong } from '../../protocol/letterRun.ts';
+import { letterPorts } from './letters/letterPorts.ts';
+import { findLetterTopic, readRounds } from './letters/letterReader.ts';
+import type { LetterClient, ReadLetter } from './letters/letterReader.ts';
+import { QueueAdmin } from './queueAdmin.ts';
+import type { RecordPlace } from './requeue.ts';
+import { SELECTION_KINDS, checkFilter, checkSelection } from './selection.ts';
+import type { JobFilter, JobSelection } from './selection.ts';
 
-/** A round ends here, or at `REQUEUE_COUNT` letters. After an interruption, it is repeated. */
-const ROUND_BYTES_MAX = 16 * MIB;
-/** Between two originals, reading so many records is cheaper than opening another consumer. */
-const SKIP_COUNT_MAX = 1000;
-
-export interface RedriveOptions {
+export interface RedriveOptions extends JobSelection {
   readonly dryRun?: boolean;
-  /** What becomes of a letter's copy once its topic has lost the record. Default: an error. */
+  /**
+   * What becomes of a letter's copy once its topic has lost the record. By default, the letter
+   * stays, and the redrive throws after it has taken all others.
+   */
   readonly ifGone?: 'append' | 'skip' | undefined;
 }
 
 export interface RedriveResult {
-  redriven: number;
+  readonly redriven: number;
   /** Those of `redriven` whose copy was appended. */
-  appended: number;
-  /** Letters whose record is gone, or of a topic that the queue has left. */
-  skipped: number;
+  readonly appended: number;
+  /** Jobs whose record is gone, or of a topic that the queue has left. */
+  readonly skipped: number;
 }
 
-/** The place is that of the original record. */
-interface Letter extends RecordPlace {
-  readonly copy: Pick<ConsumedRecord, 'key' | 'value' | 'headers'> | null;
+/** Its topic, partition and offset are those of the job. */
+export interface DeadLetter extends RecordPlace {
+  /** As UTF-8. null without one, or if the queue does not copy records. */
+  readonly key: string | null;
+  readonly deliveryCount: number;
+  readonly failedAtMs: number;
+  readonly reason: string;
 }
 
-interface Redrive extends RedriveOptions {
-  readonly client: Client;
-  readonly group: string;
-  /** Those that the queue consumes. */
-  readonly topics: ReadonlySet<string>;
-  readonly letters: Consumer;
-  readonly result: RedriveResult;
-}
+const REDRIVE = {
+  call: 'redrive()',
+  kinds: { ...SELECTION_KINDS, dryRun: BOOLEAN, ifGone: oneOf('append', 'skip') },
+};
 
-/**
- * Redrives the failed records that the queue keeps, and the letters that no redrive has taken yet.
- * @throws {WalrusError} GROUP_NOT_FOUND, LIMIT_REACHED; NOT_AUTHORIZED if the configs are hidden;
- *   OFFSET_OUT_OF_RANGE if `ifGone` is needed.
- */
+/** `Client.redrive` documents it. */
 export async function redrive(
-  client: Client,
+  client: LetterClient,
   group: string,
-  options: RedriveOptions = {},
+  given: RedriveOptions,
 ): Promise<RedriveResult> {
-  const { configs, partitions } = await client.admin.describeQueue(group);
-  const topic = configs.find(({ name }) => name === 'errors.deadletterqueue.topic.name')?.value;
-  const keptCount = totalBacklogOf(partitions).redrivable;
-  if (topic === undefined && keptCount === 0)
-    throw new WalrusError(
-      'NOT_AUTHORIZED',
-      `Cannot find the dead letters of queue ${quoted(group)}: that needs DescribeConfigs on its group`,
-    );
-  const result = { redriven: 0, appended: 0, skipped: 0 };
+  const options = checkSelection<RedriveOptions>(REDRIVE, given);
+  const { key, jobs, dryRun = false } = options;
   // Letters first: a kept record that fails again becomes one, and would be redriven twice.
-  if (topic !== undefined && topic !== '') {
-    const topics = new Set(partitions.map((each) => each.topic));
-    const letters = await client.consumer({
-      topic,
-      group: redriveGroupOf(group),
-      until: 'latest',
-      autoCommit: false,
-    });
-    await readLetters({ ...options, client, group, topics, letters, result }).finally(() =>
-      letters.abort(),
-    );
-  }
-  if (keptCount === 0 || options.dryRun === true) result.redriven += keptCount;
-  else await redriveKept(client, group, result);
-  return result;
-}
-
-async function redriveKept({ admin }: Client, group: string, result: RedriveResult): Promise<void> {
-  const { redriven, discarded, left } = await admin.redriveFailed(group);
-  result.redriven += redriven;
-  result.skipped += discarded;
-  if (left === 0) return;
-  throw new WalrusError(
-    'LIMIT_REACHED',
-    `Queue ${quoted(group)} took ${result.redriven} records, and has no space for ${left} more: let its workers finish some, then try again`,
-  );
-}
-
-async function readLetters(run: Redrive): Promise<void> {
-  const round: Letter[] = [];
-  let sizeBytes = 0;
-  for await (const record of run.letters) {
-    const letter = letterOf(record, run.group);
-    if (letter === null) continue;
-    sizeBytes += record.value?.length ?? 0;
-    if (round.push(letter) < REQUEUE_COUNT && sizeBytes < ROUND_BYTES_MAX) continue;
-    await redriveRound(run, round.splice(0));
-    sizeBytes = 0;
-  }
-  await redriveRound(run, round);
-}
-
-/** @returns null unless the record is a letter of this group. */
-function letterOf(record: ConsumedRecord, group: string): Letter | null {
-  const all = headersOf(record);
-  const place = readLetterPlace((name) => all[name]?.toString() ?? '', group);
-  if (place === null) return null;
-  const { key, value } = record;
-  const headers = record.headers.filter((header) => !header.key.startsWith(DEAD_LETTER_PREFIX));
-  return { ...place, copy: hasCopy(record) ? { key, value, headers } : null };
-}
-
-async function redriveRound(run: Redrive, round: readonly Letter[]): Promise<void> {
-  const { client, ifGone, result } = run;
-  const known = round.filter(({ topic }) => run.topics.has(topic));
-  const present = new Set<Letter>();
-  for (const unread of byPartition(known)) {
-    while (unread.length > 0) await findOriginals(client, unread, present);
-  }
-  const gone = known.filter((each) => ifGone !== 'skip' && each.copy && !present.has(each));
-  if (gone[0] !== undefined && ifGone === undefined) {
-    const { topic, partition, offset } = gone[0];
+  const { run, keptCount } = await resolveLetters(client, group, 'redrive', options);
+  const { redriven = 0, appended = 0, skipped = 0, gone = 0 } = run?.counts ?? {};
+  const kept = await resolveKept(client, group, {
+    action: 'redrive',
+    keptCount,
+    key,
+    jobs,
+    dryRun,
+  });
+  const result = {
+    redriven: redriven + kept.redriven,
+    appended,
+    skipped: skipped + kept.discarded,
+  };
+  if (kept.left > 0) {
     throw new WalrusError(
-      'OFFSET_OUT_OF_RANGE',
-      `Cannot redrive offset ${offset} of ${topic}/${partition}: only its dead letter is left`,
+      'LIMIT_REACHED',
+      `Queue ${quoted(group)} took ${result.redriven} records, and has no space for ${kept.left} more: let its workers finish some, then try again`,
     );
   }
-  result.redriven += present.size + gone.length;
-  result.appended += gone.length;
-  result.skipped += round.length - present.size - gone.length;
-  if (run.dryRun === true) return;
-  await client.admin.requeue(run.group, [...present]);
-  await appendCopies(client, gone);
-  await run.letters.commit();
+  if (run?.firstGone === undefined) return result;
+  const others = `${counted(result.redriven, 'other record')} ${dryRun ? 'would be' : 'got'} redriven`;
+  throw goneError(run.firstGone, ` (${counted(gone, 'such letter')} in all; ${others})`);
 }
 
-async function appendCopies(client: Client, letters: readonly Letter[]): Promise<void> {
-  for (const [topic, some] of Map.groupBy(letters, (each) => each.topic)) {
-    const producer = await client.producer({ topic });
-    try {
-      for (const copy of some.flatMap((each) => each.copy ?? [])) await producer.send(copy);
-    } finally {
-      await producer.close();
-    }
+/** `Client.discard` documents it. */
+export async function discard(
+  client: LetterClient,
+  group: string,
+  given: JobSelection,
+): Promise<{ readonly discarded: number }> {
+  const selection = checkSelection<JobSelection>(
+    { call: 'discard()', kinds: SELECTION_KINDS },
+    given,
+  );
+  const { run, keptCount } = await resolveLetters(client, group, 'discard', selection);
+  const kept = await resolveKept(client, group, { ...selection, action: 'discard', keptCount });
+  return { discarded: (run?.counts.discarded ?? 0) + kept.discarded };
+}
+
+/** `Client.listDeadLetters` documents it. */
+export async function listDeadLetters(
+  client: LetterClient,
+  group: string,
+  filter: JobFilter,
+): Promise<DeadLetter[]> {
+  const isChosen = chooserOf(checkFilter('listDeadLetters()', filter));
+  const { topic } = await describe(client, group);
+  if (topic === undefined) throw configsHidden(group);
+  if (topic === '') return [];
+  const source = await findLetterTopic(client, group, topic);
+  const marks = new Map(source.marks.map((each) => [each.partition, each]));
+  const found: DeadLetter[] = [];
+  for await (const { letters } of readRounds(client, source)) {
+    found.push(...unhandledAmong(letters, marks).filter(isChosen).map(listed));
+    if (found.length >= FAILED_PAGE_COUNT) break;
   }
+  return found.slice(0, FAILED_PAGE_COUNT);
 }
 
-/** Takes at least one letter off `unread`, and adds those whose record exists to `present`. */
-async function findOriginals(
-  client: Client,
-  unread: [Letter, ...Letter[]],
-  present: Set<Letter>,
-): Promise<void> {
-  const [{ topic, partition, offset }] = unread;
-  const nextOffset = (): number => unread.at(0)?.offset ?? Infinity;
-  let consumer: Consumer | undefined;
-  try {
-    consumer = await client.consumer({
-      topic,
-      partitions: [partition],
-      from: { type: 'offset', offset },
-      until: 'latest',
-      isolationLevel: 'read_uncommitted',
-    });
-    for await (const record of consumer) {
-      while (nextOffset() <= record.offset) {
-        unread
-          .splice(0, 1)
-          .filter((each) => isOriginal(record, each))
-          .forEach((each) => present.add(each));
-      }
-      if (nextOffset() - record.offset > SKIP_COUNT_MAX) return;
-    }
-    unread.length = 0;
-  } catch (error) {
-    if (!isWalrusError(error, 'OFFSET_OUT_OF_RANGE', 'PARTITION_NOT_FOUND', 'INVALID_CONFIG'))
-      throw error;
-    if (nextOffset() === offset) unread.shift();
-  } finally {
-    consumer?.abort();
+function listed(letter: ReadLetter): DeadLetter {
+  const { topic, partition, offset, deliveryCount, failedAtMs, reason, copy } = letter;
+  const key = copy?.key?.toString() ?? null;
+  return { topic, partition, offset, key, deliveryCount, failedAtMs, reason };
+}
+
+/** `topic` is the dead-letter topic: '' for none, and undefined if the configs are hidden. */
+async function describe(
+  { requests }: LetterClient,
+  group: string,
+): Promise<{ topic: string | undefined; topics: ReadonlySet<string>; keptCount: number }> {
+  const { configs, partitions } = await new QueueAdmin(requests).describe(group);
+  return {
+    topic: configs.find(({ name }) => name === 'errors.deadletterqueue.topic.name')?.value,
+    topics: new Set(partitions.map((each) => each.topic)),
+    keptCount: totalBacklogOf(partitions).redrivable,
+  };
+}
+
+async function resolveLetters(
+  client: LetterClient,
+  group: string,
+  action: FailedAction,
+  options: RedriveOptions,
+): Promise<{ run?: LetterRun<ReadLetter>; keptCount: number }> {
+  const { topic, topics, keptCount } = await describe(client, group);
+  if (topic === undefined && keptCount === 0) throw configsHidden(group);
+  if (topic === undefined || topic === '') return { keptCount };
+  const source = await findLetterTopic(client, group, topic);
+  const rules = { ...options, action, topics, isChosen: chooserOf(options) };
+  const run = new LetterRun(source, letterPorts(client, source), rules);
+  for await (const { letters, scanned } of readRounds(client, source))
+    await run.round(letters, scanned);
+  return { run, keptCount };
+}
+
+async function resolveKept(
+  { requests }: LetterClient,
+  group: string,
+  { action, keptCount, dryRun = false, ...selection }: KeptRequest,
+): Promise<FailedResolution> {
+  const none = { redriven: 0, discarded: 0, left: 0 };
+  if (keptCount === 0) return none;
+  const admin = new QueueAdmin(requests);
+  if (!dryRun) return await admin.resolveFailed(group, action, selection);
+  if ((selection.key ?? selection.jobs) === undefined) return { ...none, redriven: keptCount };
+  return { ...none, redriven: await countKept(admin, group, selection) };
+}
+
+interface KeptRequest extends JobSelection {
+  readonly action: FailedAction;
+  readonly keptCount: number;
+  readonly dryRun?: boolean;
+}
+
+async function countKept(
+  admin: QueueAdmin,
+  group: string,
+  { key, jobs }: JobSelection,
+): Promise<number> {
+  const isChosen = placeChooserOf(jobs);
+  let count = 0;
+  for (let skip = 0, total = 1; skip < total; skip += FAILED_PAGE_COUNT) {
+    const page = await admin.failed(group, skip, { key });
+    count += page.records.filter(isChosen).length;
+    ({ total } = page);
   }
+  return count;
 }
 
-/** A topic that was created again has other records at the same offsets. */
-function isOriginal(record: ConsumedRecord, { offset, copy }: Letter): boolean {
-  const isSame = (a: Buffer | null, b: Buffer | null): boolean => (a && b ? a.equals(b) : a === b);
-  if (record.offset !== offset) return false;
-  return copy === null || (isSame(record.key, copy.key) && isSame(record.value, copy.value));
+function chooserOf({ key, jobs }: JobSelection): (letter: ReadLetter) => boolean {
+  const isAtPlace = placeChooserOf(jobs);
+  return (letter) =>
+    isAtPlace(letter) && (key === undefined || letter.copy?.key?.toString() === key);
+}
+
+function placeChooserOf(jobs: JobSelection['jobs']): (place: RecordPlace) => boolean {
+  const nameOf = ({ topic, partition, offset }: RecordPlace): string =>
+    `${topic}/${partition}/${offset}`;
+  const names = new Set(jobs?.map(nameOf));
+  return (place) => jobs === undefined || names.has(nameOf(place));
+}
+
+function configsHidden(group: string): WalrusError {
+  return new WalrusError(
+    'NOT_AUTHORIZED',
+    `Cannot find the dead letters of queue ${quoted(group)}: that needs DescribeConfigs on its group`,
+  );
 }

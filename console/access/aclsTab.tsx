@@ -1,5 +1,5 @@
 /** ACLs. */
-import { useState } from 'react';
+import { use, useState } from 'react';
 import type { ReactNode } from 'react';
 import {
   ANY,
@@ -12,6 +12,7 @@ import {
 import type { Acl } from '../../protocol/http/access.ts';
 import { send } from '../lib/api.ts';
 import { linkWith, usePlace } from '../lib/location.ts';
+import { SessionContext } from '../lib/session.ts';
 import { useResource } from '../lib/useResource.ts';
 import { Action } from '../ui/dialog.tsx';
 import { Field, Form } from '../ui/form.tsx';
@@ -29,15 +30,22 @@ function textOf(acl: Acl): string {
 export function AclsTab(): ReactNode {
   const passes = useFilter();
   const { user } = usePlace().query;
+  const acceptsAcls = use(SessionContext)?.acceptsAcls === true;
   return (
     <Loaded resource={useResource<{ acls: Acl[] }>('/acls')}>
       {({ acls }) => (
         <>
           <div className="toolbar apart">
             <Filter label="Filter ACLs" />
-            <Action label="Add ACL" className="primary">
-              <AddForm />
-            </Action>
+            {acceptsAcls ? (
+              <Action label="Add ACL" className="primary">
+                <AddForm />
+              </Action>
+            ) : (
+              <small>
+                To add ACLs, start the nodes with <code>--access-control log</code>.
+              </small>
+            )}
           </div>
           {user !== undefined && (
             <p className="muted">

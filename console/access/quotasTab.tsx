@@ -5,7 +5,7 @@ import { NO_USER, showEntity } from '../../base/access/quotaEntities.ts';
 import { USER_QUOTAS } from '../../base/access/quotas.ts';
 import type { Quotas } from '../../protocol/http/access.ts';
 import { amountText, readAmount } from '../lib/amounts.ts';
-import { send, withQuery } from '../lib/api.ts';
+import { get, send, withQuery } from '../lib/api.ts';
 import { byteRate, whole } from '../lib/format.ts';
 import { useResource } from '../lib/useResource.ts';
 import { Action } from '../ui/dialog.tsx';
@@ -106,6 +106,17 @@ function RemoveQuota(quota: Quota): ReactNode {
   );
 }
 
+/** A new quota must not silently replace limits that the form does not show. */
+async function checkNew(user: string, clientId: string): Promise<void> {
+  const { quotas, clientQuotas = [] } = await get<Quotas>('/quotas');
+  const all: readonly Quota[] = [
+    ...quotas,
+    ...clientQuotas.map((each) => ({ ...each, user: each.user ?? NO_USER })),
+  ];
+  const taken = all.find((each) => each.user === user && (each.clientId ?? '') === clientId);
+  if (taken !== undefined) throw new Error(`${nameOf(taken)} already has a quota: edit that one`);
+}
+
 function QuotaForm({ user, clientId = '', limits = {} }: Partial<Quota>): ReactNode {
   const save = async (values: Values): Promise<string> => {
     const name = user ?? (values('user').trim() || NO_USER);
@@ -113,6 +124,7 @@ function QuotaForm({ user, clientId = '', limits = {} }: Partial<Quota>): ReactN
     if (name === NO_USER && id === '') throw new Error('Enter a user, a client id, or both');
     const given = LIMITS.filter((each) => values(each.name).trim() !== '');
     if (given.length === 0) throw new Error('Enter at least one limit');
+    if (user === undefined) await checkNew(name, id);
     await change(name, id, {
       ...Object.fromEntries(
         LIMITS.flatMap((each) => (each.name in limits ? [[each.name, null]] : [])),

@@ -2,7 +2,7 @@
 import type { ReactNode } from 'react';
 import type { StorageQuotas } from '../../protocol/http/access.ts';
 import { amountText, readAmount } from '../lib/amounts.ts';
-import { send } from '../lib/api.ts';
+import { get, send } from '../lib/api.ts';
 import { percent, size } from '../lib/format.ts';
 import { useResource } from '../lib/useResource.ts';
 import { Action } from '../ui/dialog.tsx';
@@ -37,11 +37,12 @@ export function StorageTab(): ReactNode {
             columns={[
               { title: 'Topic prefix', value: ({ prefix }) => prefix },
               { title: 'Limit', number: ({ limitBytes }) => limitBytes, format: size },
-              { title: 'Used', number: ({ usedBytes }) => usedBytes, format: size },
+              { title: 'Used by all replicas', number: ({ usedBytes }) => usedBytes, format: size },
               {
                 title: 'Share',
                 number: ({ usedBytes, limitBytes }) => Math.floor((100 * usedBytes) / limitBytes),
                 format: percent,
+                isMinor: true,
               },
               { title: 'Writes', value: ({ isFull }) => (isFull ? 'Rejected' : 'Accepted') },
               {
@@ -80,8 +81,15 @@ function Remove({ prefix }: Quota): ReactNode {
 
 function StorageForm({ prefix, limitBytes }: Partial<Quota>): ReactNode {
   const save = async (values: Values): Promise<string> => {
+    const typed = values('prefix').trim().replace(/\*$/, '');
+    if (prefix === undefined) {
+      const { quotas } = await get<StorageQuotas>('/storage-quotas');
+      const taken = quotas.find((each) => each.prefix === typed);
+      if (taken !== undefined)
+        throw new Error(`${typed} already has a quota of ${size(taken.limitBytes)}: edit that one`);
+    }
     await send('PATCH', '/storage-quotas', {
-      prefix: prefix ?? values('prefix').trim().replace(/\*$/, ''),
+      prefix: prefix ?? typed,
       limitBytes: readAmount('The limit', values('limitBytes'), 'bytes'),
     });
     return 'Saved the storage quota';

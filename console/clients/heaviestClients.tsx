@@ -15,6 +15,10 @@ export function HeaviestClients(): ReactNode {
       {({ clients, missingNodes }) => (
         <>
           <MissingNodes nodes={missingNodes} />
+          <p className="muted">
+            Sorted by load over the last ten seconds: bytes produced and consumed, plus a fixed cost
+            for each request.
+          </p>
           <Table
             rows={sumByClient(clients)}
             keyOf={(each) => JSON.stringify([each.user, each.clientId, each.address])}

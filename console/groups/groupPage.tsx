@@ -1,5 +1,6 @@
 /** One consumer group. */
 import type { ReactNode } from 'react';
+import { redriveGroupEffect } from '../../base/cluster/sideEffects.ts';
 import type { Group } from '../../protocol/http/groups.ts';
 import { send, topicPath, withQuery } from '../lib/api.ts';
 import { age, compact, rate, sum, whole } from '../lib/format.ts';
@@ -11,6 +12,7 @@ import { Action } from '../ui/dialog.tsx';
 import { Form } from '../ui/form.tsx';
 import type { Done } from '../ui/form.tsx';
 import { Card, Header, Loaded, None, Notice, PartialNotice, Stats } from '../ui/layout.tsx';
+import { SideEffects } from '../ui/sideEffects.tsx';
 import { Table } from '../ui/table.tsx';
 import { lagCause, nameOf, ownersOf, trendOf } from './lagCause.ts';
 import { ResetForm } from './resetForm.tsx';
@@ -34,6 +36,9 @@ export function GroupPage({ name }: { name: string }): ReactNode {
                   This permanently deletes the committed offsets of the group. A consumer that
                   starts afterwards skips or rereads records.
                 </p>
+                {resource.data.redrives !== undefined && (
+                  <SideEffects effects={[redriveGroupEffect(resource.data.redrives)]} />
+                )}
                 {(resource.data.members?.length ?? 0) > 0 && (
                   <Notice tone="warning" title="The group has members.">
                     Stop its consumers before you delete it.
@@ -51,7 +56,11 @@ export function GroupPage({ name }: { name: string }): ReactNode {
         {(group) => (
           <>
             <PartialNotice />
-            <Lag group={group} />
+            {group.redrives === undefined ? (
+              <Lag group={group} />
+            ) : (
+              <Redrives queue={group.redrives} />
+            )}
             <Offsets {...group} />
             <Uncommitted {...group} />
             <Members {...group} />
@@ -59,6 +68,15 @@ export function GroupPage({ name }: { name: string }): ReactNode {
         )}
       </Loaded>
     </>
+  );
+}
+
+function Redrives({ queue }: { queue: string }): ReactNode {
+  return (
+    <Notice tone="info" title="This group needs no consumer.">
+      It records which dead letters of queue{' '}
+      <a href={`#/queues/${encodeURIComponent(queue)}`}>{queue}</a> have been redriven or discarded.
+    </Notice>
   );
 }
 

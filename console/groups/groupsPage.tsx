@@ -39,14 +39,15 @@ export function GroupsPage(): ReactNode {
           { title: 'State', cell: State },
           { title: 'Topics', value: ({ topics }) => topics.join(', ') },
           { title: 'Members', number: (group) => group.memberCount },
-          { title: 'Lag', number: (group) => group.lag },
+          { title: 'Lag', number: (group) => (group.redrives === undefined ? group.lag : null) },
         ]}
       />
     </>
   );
 }
 
-function State({ memberCount, lag }: Groups['groups'][number]): ReactNode {
+function State({ memberCount, lag, redrives }: Groups['groups'][number]): ReactNode {
+  if (redrives !== undefined) return <Badge tone="info">tracks dead letters</Badge>;
   if (memberCount === null) return <Badge>unknown</Badge>;
   return memberCount > 0 ? (
     <Badge tone="good">active</Badge>

@@ -43,7 +43,9 @@ export function forgetCredentials(): string {
 export function tokenRejected(token: string, reason: string): void {
   if (token === '' || token !== credentials.token) return;
   setCredentials({ token: '' });
-  signInProblem.set(reason);
+  // The node says the same of any token that it does not know, but this one has worked before.
+  const hasEnded = reason.includes('invalid user name or token');
+  signInProblem.set(hasEnded ? 'Your session has ended. Sign in again.' : reason);
 }
 
 /** Renews on demand, because timers stop while a laptop sleeps. */

@@ -55,6 +55,15 @@ export function linkWith(changes: Query): string {
 
 /** Changes parameters without a new history entry. */
 export function setQuery(changes: Query): void {
-  history.replaceState(null, '', linkWith(changes));
+  history.replaceState(history.state, '', linkWith(changes));
   place.set(current());
+}
+
+/** Keeps a value with the present entry of the browser's history. */
+export function remember(name: string, value: unknown): void {
+  history.replaceState({ ...(history.state as object | null), [name]: value }, '');
+}
+
+export function recall(name: string): unknown {
+  return (history.state as Readonly<Record<string, unknown>> | null)?.[name];
 }

@@ -81,7 +81,9 @@ function Load({ nodes, topicCount, partitionCount }: Cluster): ReactNode {
           'Nodes up': `${nodes.filter(({ state }) => state !== 'down').length} of ${nodes.length}`,
           Topics: whole(topicCount),
           Partitions: whole(partitionCount),
-          'Topics on disk': size(isWhole ? sum([...sizes.values()], (bytes) => bytes) : null),
+          'Topics, one replica each': size(
+            isWhole ? sum([...sizes.values()], (bytes) => bytes) : null,
+          ),
           'Records in': rate(totals?.recordsIn),
           'Records out': rate(totals?.recordsOut),
         }}

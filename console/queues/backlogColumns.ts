@@ -1,8 +1,8 @@
 /** The columns that queues and their partitions have in common. */
-import type { HttpQueues } from '../../protocol/http/queues.ts';
+import type { HttpQueue } from '../../protocol/http/queues.ts';
 import { age } from '../lib/format.ts';
 
-type Backlog = Omit<HttpQueues['queues'][number], 'name' | 'topics'>;
+type Backlog = Omit<HttpQueue['partitions'][number], 'topic' | 'partition' | 'startOffset'>;
 
 export const BACKLOG_COLUMNS = [
   { title: 'Backlog', number: (each: Backlog): number | null => each.backlog },

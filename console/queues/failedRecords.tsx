@@ -1,52 +1,62 @@
-/** The failed records of a queue: those that it keeps, and its dead letters. */
+/** The failed records that a queue keeps. */
 import { useState } from 'react';
 import type { ReactNode } from 'react';
-import type { HttpDeadLetters, HttpFailed, HttpResolved } from '../../protocol/http/queues.ts';
-import { nameOf } from '../groups/lagCause.ts';
-import { send, topicPath, withQuery } from '../lib/api.ts';
-import { plural, time, whole } from '../lib/format.ts';
-import { useResource } from '../lib/useResource.ts';
+import type { HttpFailed, HttpResolved } from '../../protocol/http/queues.ts';
+import { send, withQuery } from '../lib/api.ts';
+import { plural, whole } from '../lib/format.ts';
 import { Action } from '../ui/dialog.tsx';
 import { Form } from '../ui/form.tsx';
 import { Card, Loaded } from '../ui/layout.tsx';
-import { Table } from '../ui/table.tsx';
+import { Failures, type Verb } from './failures.tsx';
+import { useByKey } from './keySearch.tsx';
 
-const PAGE_ROWS = 10;
+const PATH = '/queues/-/failed';
 
 /** A form acts on the list as it was when the form opened. */
-interface FormProps<List> {
+interface FormProps {
   readonly queue: string;
-  readonly list: List;
+  readonly list: HttpFailed & { readonly key?: string | undefined };
 }
 
-function failedPath(queue: string): string {
-  return withQuery('/queues/-/failed', { queue });
+async function resolve(queue: string, verb: Verb, choice: object): Promise<string> {
+  const body = { ...choice, action: verb.toLowerCase() };
+  const { redriven, discarded, left } = await send<HttpResolved>(
+    'POST',
+    withQuery(PATH, { queue }),
+    body,
+  );
+  if (verb === 'Discard') return `Discarded ${plural(discarded, 'record')}`;
+  const rest = left > 0 ? `; the queue is too full for ${whole(left)} more` : '';
+  return `Redrove ${plural(redriven, 'record')}${rest}`;
 }
 
-function lettersPath(queue: string): string {
-  return withQuery('/queues/-/dead-letters', { queue });
-}
-
-/** Lists the latest ones, and redrives or discards all. */
+/** Lists the latest ones, and redrives or discards one, those of a key, or all. */
 export function FailedRecords({ queue }: { queue: string }): ReactNode {
-  const resource = useResource<HttpFailed>(failedPath(queue));
-  const { data } = resource;
+  const resource = useByKey<HttpFailed>(PATH, { queue });
+  const { data, key } = resource;
   const actions = data && data.total > 0 && (
     <>
-      <Action label="Redrive" title="Redrive failed records">
-        <RedriveForm queue={queue} list={data} />
+      <Action label="Redrive all" title="Redrive failed records">
+        <RedriveForm queue={queue} list={{ ...data, key }} />
       </Action>
-      <Action label="Discard" title="Discard failed records" className="danger">
-        <DiscardForm queue={queue} list={data} />
+      <Action label="Discard all" title="Discard failed records" className="danger">
+        <DiscardForm queue={queue} list={{ ...data, key }} />
       </Action>
     </>
   );
+  const empty = key === undefined ? 'None in the topics that you may read.' : 'None has this key.';
   return (
     <Card title="Failed records" aside={actions}>
       <Loaded resource={resource}>
         {({ records, total }) => (
           <>
-            <Failures rows={records} empty="None in the topics that you may read." />
+            <Failures
+              rows={records}
+              empty={empty}
+              resolve={(verb, { topic, partition, offset }) =>
+                resolve(queue, verb, { jobs: [{ topic, partition, offset }] })
+              }
+            />
             {total > records.length && (
               <p className="muted">These are the latest of {whole(total)}.</p>
             )}
@@ -57,111 +67,27 @@ export function FailedRecords({ queue }: { queue: string }): ReactNode {
   );
 }
 
-function RedriveForm({ queue, list }: FormProps<HttpFailed>): ReactNode {
-  const [{ total, listed }] = useState(list);
-  const redrive = async (): Promise<string> => {
-    const body = { action: 'redrive', listed };
-    const { redriven, left } = await send<HttpResolved>('POST', failedPath(queue), body);
-    const rest = left > 0 ? `; the queue is too full for ${whole(left)} more` : '';
-    return `Redrove ${plural(redriven, 'record')}${rest}`;
-  };
+function RedriveForm({ queue, list }: FormProps): ReactNode {
+  const [{ total, listed, key }] = useState(list);
   return (
-    <Form submit="Redrive" onSubmit={redrive}>
+    <Form submit="Redrive" onSubmit={() => resolve(queue, 'Redrive', { listed, key })}>
       <p>The workers get {plural(total, 'record')} again, with a fresh delivery count.</p>
     </Form>
   );
 }
 
-function DiscardForm({ queue, list }: FormProps<HttpFailed>): ReactNode {
-  const [{ total, listed }] = useState(list);
-  const discard = async (): Promise<string> => {
-    const body = { action: 'discard', listed };
-    const { discarded } = await send<HttpResolved>('POST', failedPath(queue), body);
-    return `Discarded ${plural(discarded, 'record')}`;
-  };
+function DiscardForm({ queue, list }: FormProps): ReactNode {
+  const [{ total, listed, key }] = useState(list);
   return (
-    <Form submit="Discard" confirm={queue} onSubmit={discard}>
+    <Form
+      submit="Discard"
+      confirm={queue}
+      onSubmit={() => resolve(queue, 'Discard', { listed, key })}
+    >
       <p>
         This discards {plural(total, 'failed record')}, but none that fail from now on. They stay in
         their topic, and can no longer be listed or redriven.
       </p>
     </Form>
-  );
-}
-
-/** Lists and redrives the first letters that no redrive has handled. */
-export function DeadLetters({ queue }: { queue: string }): ReactNode {
-  const resource = useResource<HttpDeadLetters>(lettersPath(queue));
-  const { data } = resource;
-  const actions = data && (
-    <>
-      <a href={`#${topicPath(data.topic)}`}>Open {data.topic}</a>
-      {data.letters.length > 0 && (
-        <Action label="Redrive" title="Redrive dead letters">
-          <LettersForm queue={queue} list={data} />
-        </Action>
-      )}
-    </>
-  );
-  return (
-    <Card title="Dead letters" aside={actions}>
-      <Loaded resource={resource}>
-        {({ letters, remaining }) => (
-          <>
-            <Failures rows={letters} empty={remaining > 0 ? '' : 'None wait for a redrive.'} />
-            {remaining > 0 && (
-              <p className="muted">
-                Up to {whole(remaining)} more follow. <code>walrus queue redrive</code> takes all.
-              </p>
-            )}
-          </>
-        )}
-      </Loaded>
-    </Card>
-  );
-}
-
-function LettersForm({ queue, list }: FormProps<HttpDeadLetters>): ReactNode {
-  const [{ letters, cursor }] = useState(list);
-  const redrive = async (): Promise<string> => {
-    const { redriven } = await send<{ redriven: number }>('POST', lettersPath(queue), { cursor });
-    return `Redrove ${plural(redriven, 'record')}`;
-  };
-  return (
-    <Form submit="Redrive" onSubmit={redrive}>
-      <p>The workers get {plural(letters.length, 'record')} again, with a fresh delivery count.</p>
-    </Form>
-  );
-}
-
-function Failures({ rows, empty }: { rows: HttpFailed['records']; empty: string }): ReactNode {
-  return (
-    <Table
-      rows={rows}
-      pageRows={PAGE_ROWS}
-      keyOf={(each) => `${nameOf(each)}/${each.offset}/${each.failedAtMs}`}
-      empty={<p className="muted">{empty}</p>}
-      columns={[
-        {
-          title: 'Record',
-          value: (each) => `${nameOf(each)} at ${each.offset}`,
-          cell: ({ topic, partition, offset }) => (
-            <a
-              href={`#${topicPath(topic)}?partition=${partition}&from=${offset}&record=${partition}-${offset}`}
-            >
-              {nameOf({ topic, partition })} at {offset}
-            </a>
-          ),
-        },
-        { title: 'Deliveries', number: (each) => each.deliveryCount || null, isMinor: true },
-        {
-          title: 'Failed',
-          number: (each) => each.failedAtMs,
-          format: (atMs) => (atMs === 0 ? '' : time(atMs)),
-          isMinor: true,
-        },
-        { title: 'Reason', value: (each) => each.reason, className: 'prose' },
-      ]}
-    />
   );
 }

@@ -15,8 +15,10 @@ import type { Done } from '../ui/form.tsx';
 import { Card, Header, Loaded, None, Notice, PartialNotice, Stats } from '../ui/layout.tsx';
 import { Table } from '../ui/table.tsx';
 import { BACKLOG_COLUMNS } from './backlogColumns.ts';
-import { DeadLetters, FailedRecords } from './failedRecords.tsx';
+import { DeadLetters } from './deadLetters.tsx';
+import { FailedRecords } from './failedRecords.tsx';
 import { Jobs } from './jobs.tsx';
+import { KeySearch } from './keySearch.tsx';
 import { SideEffects } from '../ui/sideEffects.tsx';
 import { queueProgressEffects } from '../../base/cluster/sideEffects.ts';
 
@@ -54,6 +56,7 @@ export function QueuePage({ name }: { name: string }): ReactNode {
             <PartialNotice />
             {deadLetterTopicOf(queue) === '' && <NoDeadLetters />}
             {!(isLimited && queue.partitions.length === 0) && <Backlog queue={queue} />}
+            <KeySearch />
             <Jobs queue={name} />
             {queue.redrivable > 0 && <FailedRecords queue={name} />}
             {Boolean(deadLetterTopicOf(queue)) && <DeadLetters queue={name} />}

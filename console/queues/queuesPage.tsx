@@ -2,7 +2,7 @@
 import type { ReactNode } from 'react';
 import type { HttpQueues } from '../../protocol/http/queues.ts';
 import { useIsLimited } from '../lib/session.ts';
-import { None, Header } from '../ui/layout.tsx';
+import { Badge, None, Header } from '../ui/layout.tsx';
 import { PagedTable } from '../ui/pagedTable.tsx';
 import { Filter } from '../ui/table.tsx';
 import { BACKLOG_COLUMNS } from './backlogColumns.ts';
@@ -36,17 +36,22 @@ export function QueuesPage(): ReactNode {
           {
             title: 'Name',
             value: ({ name }) => name,
-            cell: ({ name }) => (
-              <a className="row" href={`#/queues/${encodeURIComponent(name)}`}>
-                {name}
-              </a>
+            cell: ({ name, isPaused = false }) => (
+              <>
+                <a className="row" href={`#/queues/${encodeURIComponent(name)}`}>
+                  {name}
+                </a>{' '}
+                {isPaused && <Badge tone="warning">paused</Badge>}
+              </>
             ),
           },
+          { title: 'Mode', value: ({ mode = '–' }) => mode, isMinor: true },
           { title: 'Topics', value: ({ topics }) => topics.join(', ') },
           ...BACKLOG_COLUMNS.map((column) => ({
             ...column,
             number: (queue: Row) => (isHidden(queue) ? null : column.number(queue)),
           })),
+          { title: 'Dead letters', number: ({ deadLetters }) => deadLetters },
         ]}
       />
     </>

@@ -1,8 +1,9 @@
 /** The form above the list of records. */
-import { useState } from 'react';
+import { use, useState } from 'react';
 import type { ReactNode } from 'react';
 import type { Topic } from '../../protocol/http/topics.ts';
 import { setQuery, usePlace } from '../lib/location.ts';
+import { SessionContext } from '../lib/session.ts';
 import { Field, valuesOf } from '../ui/form.tsx';
 import { PositionField, positionIn } from '../ui/positionField.tsx';
 
@@ -27,6 +28,7 @@ export function Controls({ topic, focused, onRun }: ControlsProps): ReactNode {
       where: filter.trim(),
       before: '',
       in: values('in'),
+      raw: values('raw'),
       matchCase: values('matchCase'),
       partition: values('partition'),
       from: positionIn(values),
@@ -78,7 +80,7 @@ export function Controls({ topic, focused, onRun }: ControlsProps): ReactNode {
 }
 
 function Filters({ topic }: { topic: Topic }): ReactNode {
-  const { partition, in: part, matchCase } = usePlace().query;
+  const { partition, in: part, matchCase, raw } = usePlace().query;
   return (
     <>
       <Field
@@ -101,6 +103,17 @@ function Filters({ topic }: { topic: Topic }): ReactNode {
           ['headers', 'Headers'],
         ]}
       />
+      {use(SessionContext)?.hasSchemaRegistry === true && (
+        <Field
+          label="Schemas"
+          name="raw"
+          defaultValue={raw}
+          options={[
+            ['', 'Decode'],
+            ['true', 'Skip'],
+          ]}
+        />
+      )}
       <Field
         label="Partition"
         name="partition"

@@ -11,6 +11,8 @@ import { bytesOf, longOf } from './views.ts';
 /** Enough base64 for a prefix with an id. */
 const PREFIX_LENGTH = 8;
 const SCHEMA_COUNT_MAX = 200;
+/** A live tail is one request, during which an outside registry may be replaced. */
+const KEPT_MS_MAX = 10_000;
 /** How long a failed lookup is remembered. */
 export const FAILURE_MS = 5000;
 
@@ -22,13 +24,26 @@ export interface Decoded extends Outcome {
 
 const schemas = new Map<number, Promise<RegisteredSchema>>();
 
+/**
+ * Call it whenever a request for records has had its response. The cluster or its registry may have
+ * been replaced since the last one, and an id would then name another schema.
+ */
+export function forgetSchemas(): void {
+  schemas.clear();
+}
+
 function schemaOf(topic: string, id: number): Promise<RegisteredSchema> {
   const known = schemas.get(id);
   if (known !== undefined) return known;
   if (schemas.size >= SCHEMA_COUNT_MAX) schemas.clear();
   const lookup = get<RegisteredSchema>(`${topicPath(topic)}/schemas/${id}`);
   schemas.set(id, lookup);
-  lookup.catch(() => setTimeout(() => schemas.delete(id), FAILURE_MS));
+  const forgetIn = (delayMs: number): void =>
+    void setTimeout(() => schemas.get(id) === lookup && schemas.delete(id), delayMs);
+  lookup.then(
+    () => forgetIn(KEPT_MS_MAX),
+    () => forgetIn(FAILURE_MS),
+  );
   return lookup;
 }
 

@@ -1,9 +1,9 @@
 /** Finds where a search has matched in a record. Pure. */
 import type { Data, HttpRecord } from '../../protocol/http/records.ts';
-import { readableText, textOf, unescapeJson } from './views.ts';
+import { longOf, readableText, textOf, unescapeJson } from './views.ts';
 
 /** The parameters of the page. */
-export type Search = Readonly<Partial<Record<'search' | 'matchCase' | 'in', string>>>;
+export type Search = Readonly<Partial<Record<'search' | 'matchCase' | 'in' | 'raw', string>>>;
 
 /** JSON as it is shown, or other text as it is. */
 export function shownText(text: string): string {
@@ -21,7 +21,8 @@ export function findMatch(
   { key, value, headers }: HttpRecord,
   search: Search,
 ): { readonly part: string; readonly text: string } | undefined {
-  const shown = (data: Data): string => shownText(readableText(data) ?? textOf(data));
+  const shown = (data: Data): string =>
+    shownText(readableText(data) ?? longOf(data)?.toString() ?? textOf(data));
   return [
     { part: 'value', text: shown(value) },
     { part: 'key', text: shown(key) },

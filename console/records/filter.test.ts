@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import * as fc from 'fast-check';
-import { BRANCH_MARK, documentOf, judge, parseFilter } from './filter.ts';
+import { BRANCH_MARK, type Condition, documentOf, hasField, judge, parseFilter } from './filter.ts';
 import { compareValues } from './ordering.ts';
 
 const ORDER = documentOf(`{"id":9007199254740993,"total":99999999999999.99,"name":"Ann Lee",
@@ -111,4 +111,22 @@ test('numbers are ordered by their value, however they are written', async () =>
       expect([order < 0, order > 0]).toEqual([a < b, a > b]);
     }),
   );
+});
+
+test.each([
+  ['status = paid', '{"status":"PAID"}', [true, false]],
+  ['status ~ pai', '{"status":"PAID"}', [true, false]],
+  ['paidAt = 5 and paid_at = 5', '{"paid_at":5}', [true, true]],
+  ['paid_at = 5', '\ufeff{"paidAt":5}', [true, true]],
+])('%s on %s, in any case and in the exact one', (text, json, expected) => {
+  const holds = (matchesCase: boolean) =>
+    (parseFilter(text, { matchesCase }) as Condition[]).every(
+      (each) => judge(each, documentOf(json)) === 'match',
+    );
+  expect([holds(false), holds(true)]).toEqual(expected);
+});
+
+test('a field that is null exists, and a misspelt one does not', () => {
+  const conditions = parseFilter('note = 1 and to.nmae = 1 and items.n = 1') as Condition[];
+  expect(conditions.map((each) => hasField(each, ORDER))).toEqual([true, false, true]);
 });

@@ -1,5 +1,6 @@
 /** Conditions on the fields of records: `total > 100 and customer.name ~ müller`. Pure. */
 import { compareTexts, compareValues, isNumberOrTime } from './ordering.ts';
+import { withoutByteOrderMark } from './views.ts';
 
 const STRING = String.raw`"[^"\\]*(?:\\.[^"\\]*)*"`;
 const NAME = String.raw`(?:${STRING}|[\p{L}\p{N}_@$-]+)`;
@@ -32,10 +33,15 @@ export interface Condition {
   readonly wanted: string;
   /** Then it is text, whatever it looks like. */
   readonly isQuoted: boolean;
+  /** For `=`, `!=` and `~`. */
+  readonly matchesCase: boolean;
 }
 
 /** Returns the conditions, all of which must hold, or what is wrong with the text. */
-export function parseFilter(text: string): readonly Condition[] | string {
+export function parseFilter(
+  text: string,
+  { matchesCase = false } = {},
+): readonly Condition[] | string {
   const conditions: Condition[] = [];
   for (let rest = text.trim(); rest !== '';) {
     const [whole, field = '', operator = '', value = ''] = CONDITION.exec(rest) ?? [];
@@ -43,19 +49,23 @@ export function parseFilter(text: string): readonly Condition[] | string {
       return `Cannot read ${rest}. Write conditions like total > 100 and name = "Ann Lee", with =, !=, <, <=, >, >= or ~ (contains).`;
     const problem = valueProblem(operator, value);
     if (problem !== null) return problem;
-    const names = Array.from(field.matchAll(NAMES), ([name]) => name);
-    // As in JSONPath.
-    const part = names[0] === '$' ? 'value' : PARTS.find((each) => each === names[0]);
     conditions.push({
-      part: part ?? 'value',
-      path: names.slice(part === undefined ? 0 : 1).map(unquoted),
+      ...placeOf(field),
       operator,
       wanted: unquoted(value),
       isQuoted: value.startsWith('"'),
+      matchesCase,
     });
     rest = rest.slice(whole.length);
   }
   return conditions;
+}
+
+function placeOf(field: string): Pick<Condition, 'part' | 'path'> {
+  const names = Array.from(field.matchAll(NAMES), ([name]) => name);
+  // As in JSONPath.
+  const part = names[0] === '$' ? 'value' : PARTS.find((each) => each === names[0]);
+  return { part: part ?? 'value', path: names.slice(part === undefined ? 0 : 1).map(unquoted) };
 }
 
 /** A value that is meant as a number or a time must not be compared as text. */
@@ -75,7 +85,8 @@ function unquoted(text: string): string {
 }
 
 /** Parses JSON, and turns its numbers into strings with all their digits. Other text stays. */
-export function documentOf(text: string): unknown {
+export function documentOf(marked: string): unknown {
+  const text = withoutByteOrderMark(marked);
   try {
     JSON.parse(text);
     return JSON.parse(text.replace(SCALARS, (each) => (each.startsWith('"') ? each : `"${each}"`)));
@@ -88,11 +99,8 @@ export function documentOf(text: string): unknown {
 export function judge(condition: Condition, document: unknown): Verdict {
   const { path, operator, wanted, isQuoted } = condition;
   if (path.length > 0 && typeof document !== 'object') return 'unreadable';
-  const found = path
-    .reduce<unknown[]>(
-      (values, name) => values.flatMap((value) => childrenOf(value, name)),
-      [document],
-    )
+  const found = valuesAt(path, document)
+    .map((value) => value ?? null)
     .flatMap(bare)
     .map(bare);
   if (found.some((value) => isMatch(condition, value)) !== (operator === '!=')) return 'match';
@@ -102,6 +110,20 @@ export function judge(condition: Condition, document: unknown): Verdict {
   return operator !== '~' && operator !== '!=' && wanted !== 'null' && found.some(isOdd)
     ? 'incomparable'
     : 'miss';
+}
+
+/** Whether a document has the field, even as null. An empty array may have any. */
+export function hasField({ path }: Condition, document: unknown): boolean {
+  const found = valuesAt(path, document);
+  return found.length === 0 || found.some((value) => value !== undefined);
+}
+
+/** undefined stands for a missing field. */
+function valuesAt(path: readonly string[], document: unknown): unknown[] {
+  return path.reduce<unknown[]>(
+    (values, name) => values.flatMap((value) => childrenOf(value, name)),
+    [document],
+  );
 }
 
 /** Returns the name and the value of a union's branch, also in Avro's own JSON encoding. */
@@ -128,19 +150,33 @@ function childrenOf(value: unknown, name: string): unknown[] {
     return value.flatMap((each: unknown) =>
       Array.isArray(each) ? [null] : childrenOf(each, name),
     );
-  const hasChild = typeof value === 'object' && value !== null && Object.hasOwn(value, name);
-  return [hasChild ? Reflect.get(value, name) : null];
+  return [fieldOf(value, name)];
 }
 
-function isMatch({ operator, wanted, isQuoted }: Condition, value: unknown): boolean {
+function fieldOf(value: unknown, name: string): unknown {
+  if (typeof value !== 'object' || value === null) return value === null ? null : undefined;
+  // Protobuf's JSON has both `paid_at` and `paidAt` for one field.
+  const own = Object.hasOwn(value, name)
+    ? name
+    : Object.keys(value).find((each) => camelCase(each) === camelCase(name));
+  return own === undefined ? undefined : Reflect.get(value, own);
+}
+
+function camelCase(name: string): string {
+  return name.replace(/(?<=[^_])_(.)/g, (_, letter: string) => letter.toUpperCase());
+}
+
+function isMatch(condition: Condition, value: unknown): boolean {
+  const { operator, wanted, isQuoted, matchesCase } = condition;
+  const folded = (text: string): string =>
+    matchesCase || operator in SIGNS ? text : text.toUpperCase();
   const signs = SIGNS[operator] ?? [0];
   const wantsNull = wanted === 'null' && !isQuoted && operator !== '~';
   if (value === null || wantsNull) return value === null && wantsNull && signs.includes(0);
-  if (operator === '~')
-    return textsIn(value).some((text) => text.toUpperCase().includes(wanted.toUpperCase()));
+  if (operator === '~') return textsIn(value).some((text) => folded(text).includes(folded(wanted)));
+  const compare = isQuoted ? compareTexts : compareValues;
   return (
-    isScalar(value) &&
-    signs.includes(Math.sign((isQuoted ? compareTexts : compareValues)(String(value), wanted)))
+    isScalar(value) && signs.includes(Math.sign(compare(folded(String(value)), folded(wanted))))
   );
 }
 

@@ -1,19 +1,22 @@
 /** Produces a test record. */
+import { useState } from 'react';
 import type { ReactNode } from 'react';
 import type { NewData, Produced, TopicSchemas } from '../../protocol/http/records.ts';
 import type { Topic } from '../../protocol/http/topics.ts';
 import { withSchemaId } from '../../schemas/records/wireFormat.ts';
-import { send, topicPath } from '../lib/api.ts';
+import { get, send, topicPath } from '../lib/api.ts';
 import { whole } from '../lib/format.ts';
 import { useResource } from '../lib/useResource.ts';
 import { TYPE_NAMES } from '../schemas/names.ts';
 import { Action } from '../ui/dialog.tsx';
 import { Field, Form, numberIn, pairsIn } from '../ui/form.tsx';
 import type { Values } from '../ui/form.tsx';
-import { Loaded } from '../ui/layout.tsx';
+import { Notice } from '../ui/layout.tsx';
 import { inWorker } from './inWorker.ts';
 
 type Schema = NonNullable<TopicSchemas['key']>;
+
+const NO_SCHEMAS: TopicSchemas = { key: null, value: null };
 
 function labelOf({ id, schema }: Schema): string {
   return `JSON, encoded with ${TYPE_NAMES[schema.type]} schema ${id}`;
@@ -39,36 +42,46 @@ async function valueIn(values: Values, schema: Schema | null): Promise<NewData> 
 export function Produce(topic: Topic): ReactNode {
   return (
     <Action label="Produce record" className="primary">
-      <WithSchemas {...topic} />
+      <ProduceForm {...topic} />
     </Action>
   );
 }
 
-/** Without the registry's answer, it is unknown how a record must be written. */
-function WithSchemas(topic: Topic): ReactNode {
-  return (
-    <Loaded resource={useResource<TopicSchemas>(`${topicPath(topic.name)}/schemas`, false)}>
-      {(schemas) => <ProduceForm topic={topic} schemas={schemas} />}
-    </Loaded>
-  );
+/** The registry is asked again when the record is submitted, since a schema may be new by then. */
+async function produce(topic: string, values: Values): Promise<string> {
+  const key = values('key') || null;
+  const format = values('format');
+  const needsSchemas = format === 'Usual' || (format !== 'Plain' && key !== null);
+  const schemas = needsSchemas
+    ? await get<TopicSchemas>(`${topicPath(topic)}/schemas`)
+    : NO_SCHEMAS;
+  const {
+    results: [stored],
+  } = await send<Produced>('POST', `${topicPath(topic)}/records`, {
+    key: key === null || schemas.key === null ? key : await encoded('key', key, schemas.key),
+    value: await valueIn(values, schemas.value),
+    headers: pairsIn(values('headers')).map(([name, value]) => ({ key: name, value })),
+    partition: numberIn(values('partition')),
+  });
+  return `Stored at offset ${whole(stored?.offset)} of partition ${whole(stored?.partition)}`;
 }
 
-function ProduceForm({ topic, schemas }: { topic: Topic; schemas: TopicSchemas }): ReactNode {
-  const produce = async (values: Values): Promise<string> => {
-    const key = values('key') || null;
-    const {
-      results: [stored],
-    } = await send<Produced>('POST', `${topicPath(topic.name)}/records`, {
-      key: key === null || schemas.key === null ? key : await encoded('key', key, schemas.key),
-      value: await valueIn(values, schemas.value),
-      headers: pairsIn(values('headers')).map(([name, value]) => ({ key: name, value })),
-      partition: numberIn(values('partition')),
-    });
-    return `Stored at offset ${whole(stored?.offset)} of partition ${whole(stored?.partition)}`;
-  };
+function ProduceForm(topic: Topic): ReactNode {
+  const { data: schemas = NO_SCHEMAS, error } = useResource<TopicSchemas>(
+    `${topicPath(topic.name)}/schemas`,
+  );
+  // The choice must not vanish under the user when the registry returns.
+  const [offersPlain, setOffersPlain] = useState(false);
+  if (error !== undefined && !offersPlain) setOffersPlain(true);
   const usual = schemas.value === null ? 'Text or JSON' : labelOf(schemas.value);
+  const plain = offersPlain ? [['Plain', 'Text, without any schema'] as const] : [];
   return (
-    <Form submit="Produce" onSubmit={produce}>
+    <Form submit="Produce" onSubmit={(values) => produce(topic.name, values)}>
+      {error !== undefined && (
+        <Notice tone="warning" title={error.message}>
+          If the topic has no schema, choose the format “Text, without any schema”.
+        </Notice>
+      )}
       <Field
         label="Key"
         name="key"
@@ -77,7 +90,11 @@ function ProduceForm({ topic, schemas }: { topic: Topic; schemas: TopicSchemas }
       />
       <Field label="Value" name="value" rows={6} />
       <div className="pair">
-        <Field label="Format" name="format" options={[usual, 'Base64', 'Tombstone']} />
+        <Field
+          label="Format"
+          name="format"
+          options={[['Usual', usual], ...plain, 'Base64', 'Tombstone']}
+        />
         <Field
           label="Partition"
           name="partition"

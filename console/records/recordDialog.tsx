@@ -2,11 +2,13 @@
 import { useMemo, useState } from 'react';
 import type { ReactNode } from 'react';
 import type { Data, HttpRecord } from '../../protocol/http/records.ts';
+import { ApiError, get } from '../lib/api.ts';
 import { size, time } from '../lib/format.ts';
-import { useResource } from '../lib/useResource.ts';
+import { usePolled } from '../lib/useResource.ts';
 import { Dialog } from '../ui/dialog.tsx';
 import { Badge, Card, Loaded, Notice } from '../ui/layout.tsx';
 import { Pager, Table } from '../ui/table.tsx';
+import { forgetSchemas } from './decoding.ts';
 import { recordPath, save } from './download.tsx';
 import { useDecoded } from './useDecoded.ts';
 import {
@@ -36,9 +38,22 @@ export function RecordDialog({
 }): ReactNode {
   const [partition = 0, offset = 0] = id.split('-').map(Number);
   const name = `${topic}-${partition}-${offset}`;
+  const path = recordPath(topic, { partition, offset });
+  const load = async (signal: AbortSignal): Promise<HttpRecord> => {
+    if (!/^\d+-\d+$/.test(id)) {
+      const message = 'This link names no record: it must end like record=0-1234';
+      throw new ApiError({ code: 'MALFORMED', message, retriable: false });
+    }
+    const record = await get<HttpRecord>(path, signal);
+    forgetSchemas();
+    return record;
+  };
+  const title = Number.isNaN(partition + offset)
+    ? 'Record'
+    : `Partition ${partition}, offset ${offset}`;
   return (
-    <Dialog title={`Partition ${partition}, offset ${offset}`} className="drawer" onClose={onClose}>
-      <Loaded resource={useResource<HttpRecord>(recordPath(topic, { partition, offset }), false)}>
+    <Dialog title={title} className="drawer" onClose={onClose}>
+      <Loaded resource={usePolled(path, load, false)}>
         {({ timestampMs, sizeBytes, key, value, headers }) => (
           <>
             <p className="muted">

@@ -10,6 +10,7 @@ import { SessionContext } from '../lib/session.ts';
 import { useStore } from '../lib/store.ts';
 import { Badge, Empty, Notice, Problem, StaleNotice } from '../ui/layout.tsx';
 import { Table } from '../ui/table.tsx';
+import { Caveats } from './caveats.tsx';
 import { Controls } from './controls.tsx';
 import { DownloadButton } from './download.tsx';
 import { parseFilter } from './filter.ts';
@@ -46,10 +47,15 @@ export function RecordsTab(topic: Topic): ReactNode {
   // A tail shows a record that is produced here without starting over.
   const restarts = 'live' in query || changes;
   const scan = useMemo(() => {
-    const conditions = parseFilter(query['where'] ?? '');
+    const conditions = parseFilter(query['where'] ?? '', {
+      matchesCase: query['matchCase'] === 'true',
+    });
     return typeof conditions === 'string'
       ? conditions
-      : new Scan({ topic: topic.name, conditions, hasRegistry }, requestOf(topic, query));
+      : new Scan(
+          { topic: topic.name, conditions, hasRegistry, search: query },
+          requestOf(topic, query),
+        );
     // oxlint-disable-next-line react/exhaustive-deps -- each poll brings a new `topic`, which must not restart the scan
   }, [request, runCount, hasRegistry, mayRead, restarts]);
   useEffect(() => {
@@ -73,7 +79,7 @@ export function RecordsTab(topic: Topic): ReactNode {
           {scan}
         </Notice>
       ) : (
-        <Results key={`${request}${runCount}`} topic={topic.name} scan={scan}>
+        <Results key={`${request}${runCount}`} topic={topic} scan={scan}>
           {scan.mode !== 'tail' && !scan.isSearch && <Paging scan={scan} trail={trail} />}
         </Results>
       )}
@@ -121,11 +127,11 @@ function idOf({ partition, offset }: HttpRecord): string {
 }
 
 function Results({
-  topic,
+  topic: { name: topic, partitions },
   scan,
   children,
 }: {
-  topic: string;
+  topic: Topic;
   scan: Scan;
   children: ReactNode;
 }): ReactNode {
@@ -143,6 +149,7 @@ function Results({
   return (
     <>
       <StaleNotice error={error} />
+      <Caveats scan={scan} partitions={partitions} />
       <div className="toolbar">
         <Progress scan={scan} />
         {status === 'running' && <button onClick={() => scan.stop()}>Stop</button>}
@@ -198,13 +205,14 @@ function Progress({ scan }: { scan: Scan }): ReactNode {
 }
 
 function summaryOf({ state, mode, isSearch }: Scan, isOlder: boolean): string {
-  const { records, found, scanned, remaining, undecoded, incomparable, skipped, deleted } =
-    state.get();
+  const { records, found, scanned, remaining, skipped, deleted, ...odd } = state.get();
+  const { undecoded, incomparable, fieldless } = odd;
   const parts = [
     isSearch ? `Found ${whole(found)} in ${plural(scanned, 'record')}` : plural(found, 'record'),
     mode === 'newest' && `${isOlder ? 'older ones' : 'the newest'} of each partition`,
     undecoded > 0 && `${whole(undecoded)} could not be decoded`,
     incomparable > 0 && `${whole(incomparable)} with a field of another type`,
+    found === 0 && fieldless > 0 && `${whole(fieldless)} without such a field`,
     deleted > 0 && `${whole(deleted)} deleted before they were read`,
     remaining > 0 && `${whole(remaining)} to go`,
     skipped > 0 && `skipped about ${whole(skipped)} to keep up`,
@@ -214,7 +222,7 @@ function summaryOf({ state, mode, isSearch }: Scan, isOlder: boolean): string {
 }
 
 function Nothing({ scan }: { scan: Scan }): ReactNode {
-  const { status, error } = useStore(scan.state);
+  const { status, error, fieldless } = useStore(scan.state);
   if (error !== null) return null;
   if (status === 'paused') return <Empty title="Nothing so far">Continue to read the rest.</Empty>;
   if (scan.mode === 'tail')
@@ -224,7 +232,10 @@ function Nothing({ scan }: { scan: Scan }): ReactNode {
   if (status === 'running') return <p className="empty loading">Reading…</p>;
   if (scan.isSearch)
     return (
-      <Empty title="No record matches">Try less text, fewer conditions, or an earlier start.</Empty>
+      <Empty title="No record matches">
+        {fieldless > 0 && 'Check the names of the fields. '}
+        Try less text, fewer conditions, or an earlier start.
+      </Empty>
     );
   return <Empty title="No records here">Produce one, or choose an earlier start.</Empty>;
 }

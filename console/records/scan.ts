@@ -4,8 +4,10 @@ import type { HttpRecord, Page } from '../../protocol/http/records.ts';
 import { ApiError, asApiError, get, request, sleep, topicPath, withQuery } from '../lib/api.ts';
 import type { Query } from '../lib/api.ts';
 import { Store } from '../lib/store.ts';
-import { sift } from './sieve.ts';
-import type { Sieve } from './sieve.ts';
+import { forgetSchemas } from './decoding.ts';
+import { sift, siftEncoded } from './sieve.ts';
+import type { Search } from './excerpt.ts';
+import type { Sieve, Sifted } from './sieve.ts';
 import { PREVIEW_BYTES, truncated } from './truncation.ts';
 
 /** Earlier records are dropped beyond this. */
@@ -42,6 +44,10 @@ export interface ScanState {
   readonly undecoded: number;
   /** In how many the filtered field was of another kind. */
   readonly incomparable: number;
+  /** In how many a filtered field was missing. */
+  readonly fieldless: number;
+  /** Where open transactions have ended the read. */
+  readonly held?: Page['held'];
   /** Where older records end; undefined if there are none. */
   readonly previous?: string | undefined;
   readonly error: ApiError | null;
@@ -58,12 +64,15 @@ export class Scan {
     deleted: 0,
     undecoded: 0,
     incomparable: 0,
+    fieldless: 0,
     error: null,
   });
   readonly mode: ScanRequest['mode'];
   readonly isSearch: boolean;
   readonly #topic: string;
   readonly #sieve: Sieve | null;
+  /** The search that records with a schema must match once they are decoded. */
+  readonly #encodedSearch: Search | null;
   readonly #gapFrom: number | undefined;
   readonly #skipFrom: number | undefined;
   /** How far behind a tail was when it skipped ahead, until its next page. */
@@ -73,6 +82,8 @@ export class Scan {
   #controller = new AbortController();
 
   constructor(sieve: Sieve, { mode, query, gapFrom, skipFrom }: ScanRequest) {
+    const decodes = sieve.hasRegistry && Boolean(sieve.search.search) && !('raw' in sieve.search);
+    this.#encodedSearch = decodes ? sieve.search : null;
     this.#topic = sieve.topic;
     this.#sieve = sieve.conditions.length > 0 ? sieve : null;
     this.#gapFrom = gapFrom;
@@ -116,10 +127,13 @@ export class Scan {
     let wanted = this.mode === 'newest' ? KEPT_COUNT_MAX : RUN.records;
     for (let scanned = 0; wanted > 0 && scanned < RUN.scanned && Date.now() < untilMs;) {
       // The matches of a filter's last page must not push out those before them.
-      const limit = this.#sieve === null ? wanted : KEPT_COUNT_MAX - RUN.records;
+      const limit =
+        (this.#sieve ?? this.#encodedSearch) === null ? wanted : KEPT_COUNT_MAX - RUN.records;
       const page = await get<Page>(this.#url('records', limit), signal);
+      forgetSchemas();
       wanted -= await this.#add(page, signal);
-      if (page.remaining === 0 && !this.#stepBack()) return 'done';
+      const isAtEnd = page.remaining === 0 || page.held !== undefined;
+      if (isAtEnd && !this.#stepBack()) return 'done';
       if (page.scanned === 0) await sleep(RETRY_MS);
       scanned += page.scanned;
     }
@@ -143,9 +157,9 @@ export class Scan {
     const watch = (): number => window.setTimeout(() => own.abort(), SILENT_MS_MAX);
     let watchdog = watch();
     try {
-      for await (const page of pagesOf(
-        await request(this.#url('tail', KEPT_COUNT_MAX), { signal }),
-      )) {
+      const response = await request(this.#url('tail', KEPT_COUNT_MAX), { signal });
+      forgetSchemas();
+      for await (const page of pagesOf(response)) {
         signal.throwIfAborted();
         clearTimeout(watchdog);
         watchdog = watch();
@@ -168,31 +182,44 @@ export class Scan {
       ...this.#query,
       cursor: this.#cursor,
       limit,
+      orEncoded: this.#encodedSearch === null ? undefined : 'true',
       truncate: this.#sieve === null ? PREVIEW_BYTES : undefined,
     });
   }
 
   /** @returns how many of its records match. */
   async #add(page: Page, signal: AbortSignal): Promise<number> {
-    const sifted = this.#sieve && (await sift(this.#sieve, page.records, signal));
-    const matches = sifted?.matches.map(truncated) ?? page.records;
+    const { matches, undecoded, incomparable, fieldless } = await this.#sift(page, signal);
     const { records, found, scanned, previous, ...counts } = this.state.get();
     const skipped = Math.max(0, this.#behindCount - page.scanned - page.remaining);
     this.#behindCount = 0;
     this.#update({
       skipped: counts.skipped + skipped,
       deleted: counts.deleted + (page.skipped ?? 0),
-      incomparable: counts.incomparable + (sifted?.incomparable ?? 0),
+      incomparable: counts.incomparable + incomparable,
+      fieldless: counts.fieldless + fieldless,
+      held: page.held ?? counts.held,
       records: [...records, ...matches].slice(-KEPT_COUNT_MAX),
       found: found + matches.length,
       scanned: scanned + page.scanned,
-      undecoded: counts.undecoded + (sifted?.undecoded ?? 0),
+      undecoded: counts.undecoded + undecoded,
       previous: this.#cursor === undefined ? page.previous : previous,
       remaining: page.remaining,
       error: null,
     });
     this.#cursor = page.cursor;
     return matches.length;
+  }
+
+  async #sift({ records }: Page, signal: AbortSignal): Promise<Sifted> {
+    const search = this.#encodedSearch;
+    const found =
+      search === null ? records : await siftEncoded(this.#topic, search, records, signal);
+    const sifted =
+      this.#sieve === null
+        ? { matches: found, undecoded: 0, incomparable: 0, fieldless: 0 }
+        : await sift(this.#sieve, found, signal);
+    return { ...sifted, matches: sifted.matches.map(truncated) };
   }
 
   #update(changes: Partial<ScanState>): void {

@@ -12,7 +12,7 @@ export function mayBeCut(data: Data): boolean {
 
 /** Truncates a record that was read whole. */
 export function truncated(record: HttpRecord): HttpRecord {
-  if (record.sizeBytes <= PREVIEW_BYTES) return record;
+  if (record.sizeBytes <= PREVIEW_BYTES || record.isTruncated === true) return record;
   // Without the copy, a slice would keep its whole string in memory.
   return structuredClone({
     ...record,

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import * as fc from 'fast-check';
-import { indentJson, unescapeJson } from './views.ts';
+import { indentJson, readableText, unescapeJson } from './views.ts';
 
 test('indentJson() indents as JSON.stringify does', async () => {
   await fc.assert(
@@ -25,4 +25,10 @@ test('unescapeJson() shows letters, and keeps the meaning', async () => {
       expect(JSON.parse(unescapeJson(json))).toBe(JSON.parse(json));
     }),
   );
+});
+
+test('a replacement character is text, and an invalid byte is not', () => {
+  // {"a":"\ufffd"}, and the same with the byte 0xff.
+  expect(readableText({ base64: 'eyJhIjoi77+9In0=' })).toBe('{"a":"\ufffd"}');
+  expect(readableText({ base64: 'eyJhIjoi/yJ9' })).toBeNull();
 });

@@ -11,6 +11,7 @@ const ESC = '\u001b';
 /** The last may be cut off. */
 const COLOUR_CODES = new RegExp(String.raw`${ESC}(?:\[[\d;]*(?:[A-Za-z]|$)|$)`, 'g');
 const NOT_TEXT = /[^\t\n\r -\ufffc]/;
+const REPLACEMENT = '\ufffd';
 const STRUCTURE = /"[^"\\]*(?:\\[^][^"\\]*)*"|\{\s*\}|\[\s*\]|[{}[\],:]|\s+/g;
 
 /** The bytes of a key or value. */
@@ -30,7 +31,18 @@ export function readableText(data: Data): string | null {
   if (data === null || typeof data === 'string') return data;
   const whole = textOf(data);
   const text = whole.replace(COLOUR_CODES, '');
-  return text === whole || NOT_TEXT.test(text) ? null : text;
+  // The API cannot tell a replacement character from an invalid byte, but the bytes can.
+  const isValid = text.includes(REPLACEMENT) && isSame(encodeUtf8(whole), bytesOf(data));
+  return NOT_TEXT.test(isValid ? text.replaceAll(REPLACEMENT, '') : text) ? null : text;
+}
+
+function isSame(one: Uint8Array, other: Uint8Array): boolean {
+  return one.length === other.length && one.every((byte, at) => byte === other[at]);
+}
+
+/** Some editors begin a file with one, and JSON.parse rejects it. */
+export function withoutByteOrderMark(text: string): string {
+  return text.replace(/^\ufeff/, '');
 }
 
 /** The number in 8 bytes, as Java's LongSerializer writes it; null for other data. */
@@ -63,7 +75,8 @@ export function unescapeJson(json: string): string {
 }
 
 /** Indents JSON. Only white space changes, so long numbers keep their digits. null if not JSON. */
-export function indentJson(text: string): string | null {
+export function indentJson(marked: string): string | null {
+  const text = withoutByteOrderMark(marked);
   try {
     JSON.parse(text);
   } catch {

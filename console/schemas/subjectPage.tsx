@@ -23,7 +23,8 @@ export function SubjectPage({ name }: { name: string }): ReactNode {
 
 function useVersion({ name }: Subject, version: string): Resource<SubjectVersion> {
   const path = `/subjects/${encodeURIComponent(name)}/versions/${encodeURIComponent(version)}`;
-  return useResource<SubjectVersion>(path, false);
+  // A subject that is deleted permanently starts again at version 1.
+  return useResource<SubjectVersion>(path);
 }
 
 function Version({ subject }: { subject: Subject }): ReactNode {

@@ -3,7 +3,7 @@ import { useState } from 'react';
 import type { ComponentProps, ReactNode } from 'react';
 import type { Configs, Topic } from '../../protocol/http/topics.ts';
 import { configText, configValueOf } from '../lib/amounts.ts';
-import { send, topicPath } from '../lib/api.ts';
+import { get, send, topicPath } from '../lib/api.ts';
 import { age, size } from '../lib/format.ts';
 import { useResource } from '../lib/useResource.ts';
 import { Action } from '../ui/dialog.tsx';
@@ -138,7 +138,11 @@ function EditForm({ topic, config }: FormProps): ReactNode {
   const [shown] = useState(configText(config.name, config.value));
   const save = async (values: Values): Promise<string> => {
     const value = configValueOf(config.name, values('value'));
-    if (value === configValueOf(config.name, shown)) return 'Nothing was changed';
+    // Somebody else may have changed it since the dialog opened.
+    const { configs } = await get<Configs>(`${topicPath(topic)}/configs`);
+    const now = configs.find(({ name }) => name === config.name)?.value ?? '';
+    if (value === configValueOf(config.name, configText(config.name, now)))
+      return 'Nothing was changed';
     await send('PATCH', topicPath(topic), { configs: { [config.name]: value } });
     return `Changed ${config.name}`;
   };

@@ -2,7 +2,7 @@
 import { Fragment } from 'react';
 import type { ComponentType, ReactNode } from 'react';
 import type { Topic } from '../../protocol/http/topics.ts';
-import { send, topicPath } from '../lib/api.ts';
+import { get, send, topicPath } from '../lib/api.ts';
 import { byteRate, rate, size, sum, whole } from '../lib/format.ts';
 import { useTraffic } from '../lib/history.tsx';
 import { usePlace } from '../lib/location.ts';
@@ -143,11 +143,14 @@ function Edit({ name, partitions, replicationFactor }: Topic): ReactNode {
   const save = async (values: Values): Promise<string> => {
     const changed = (field: string, now: number): number | undefined =>
       Number(values(field)) === now ? undefined : Number(values(field));
-    await send('PATCH', topicPath(name), {
-      partitions: changed('partitions', partitions.length),
-      force: values('force') === 'yes',
-      replicationFactor: changed('replicationFactor', replicationFactor),
-    });
+    const present = await get<Topic>(topicPath(name));
+    const changes = {
+      partitions: changed('partitions', present.partitions.length),
+      replicationFactor: changed('replicationFactor', present.replicationFactor),
+    };
+    if ((changes.partitions ?? changes.replicationFactor) === undefined)
+      return 'Nothing was changed';
+    await send('PATCH', topicPath(name), { ...changes, force: values('force') === 'yes' });
     return `Changed topic ${name}`;
   };
   return (

@@ -1,12 +1,11 @@
 /** A table of a list that the node filters and returns in pages. */
-import { useState } from 'react';
 import type { ReactNode } from 'react';
 import { get, withQuery } from '../lib/api.ts';
 import { whole } from '../lib/format.ts';
 import { setQuery, usePlace } from '../lib/location.ts';
 import { usePolled } from '../lib/useResource.ts';
 import { Loaded, Notice } from './layout.tsx';
-import { Pager, Table, UNSORTED } from './table.tsx';
+import { Pager, Table, UNSORTED, useOrder } from './table.tsx';
 import type { TableProps } from './table.tsx';
 
 /** Sorting loads every page, up to so many rows. */
@@ -32,9 +31,9 @@ export function PagedTable<Page extends { readonly total: number }, Row>({
   ...table
 }: PagedProps<Page, Row>): ReactNode {
   const { filter, skip: skipText } = usePlace().query;
-  const sorting = useState(UNSORTED);
+  const sorting = useOrder(table.columns);
   const isSorted = sorting[0] !== UNSORTED;
-  const skip = isSorted ? 0 : Number(skipText ?? 0);
+  const skip = isSorted ? 0 : Number(skipText) || 0;
   const pathAt = (at: number): string =>
     withQuery(path, { search: isFiltered ? filter?.trim() : undefined, skip: at || undefined });
   const resource = usePolled(`${pathAt(skip)} ${isSorted}`, async (signal) => {

@@ -3,7 +3,7 @@ import { useState } from 'react';
 import type { ReactNode } from 'react';
 import { whole } from '../lib/format.ts';
 import type { Format } from '../lib/format.ts';
-import { setQuery, usePlace } from '../lib/location.ts';
+import { recall, remember, setQuery, usePlace } from '../lib/location.ts';
 
 const PAGE_ROWS = 50;
 const COLLATOR = new Intl.Collator('en', { numeric: true });
@@ -28,6 +28,19 @@ export interface Order {
 }
 
 export const UNSORTED: Order = { at: -1, sign: 1 };
+
+/** A table's order. It is kept with the entry in the browser's history, so Back restores it. */
+export function useOrder(
+  columns: readonly { readonly title: string }[],
+): [Order, (order: Order) => void] {
+  const name = `order of ${columns.map(({ title }) => title).join()}`;
+  const [order, setOrder] = useState(() => (recall(name) as Order | undefined) ?? UNSORTED);
+  const change = (next: Order): void => {
+    remember(name, next);
+    setOrder(next);
+  };
+  return [order, change];
+}
 
 function expanded<Row>(column: Column<Row>): Column<Row> {
   const { title, number, format = whole, isMinor = false } = column;
@@ -75,7 +88,7 @@ export function Table<Row>({
   pageRows = PAGE_ROWS,
   sorting,
 }: TableProps<Row>): ReactNode {
-  const own = useState(UNSORTED);
+  const own = useOrder(given);
   const [order, setOrder] = sorting ?? own;
   const [skip, setSkip] = useState(0);
   if (rows.length === 0) return empty;

@@ -50,8 +50,9 @@ export function queuesBlocked({ blockedQueues = [] }: Pick<Facts, 'blockedQueues
 /** Names the queues whose jobs are stuck, or wait for workers. */
 export function queuesSlow({ queues }: Pick<Facts, 'queues'>): Finding[] {
   return (queues ?? []).flatMap((queue) =>
-    [findWait(queue), findStuckJob(queue), findBlockedKeys(queue)].flatMap((finding) =>
-      finding ? { ...finding, what: `Queue ${quoted(queue.group)} ${finding.what}` } : [],
+    [findWait(queue), findStuckJob(queue), findBlockedKeys(queue), findLetters(queue)].flatMap(
+      (finding) =>
+        finding ? { ...finding, what: `Queue ${quoted(queue.group)} ${finding.what}` } : [],
     ),
   );
 }
@@ -89,6 +90,16 @@ function findBlockedKeys({ group, blockedKeys }: QueueFacts): Finding | null {
     what: `holds up ${counted(blockedKeys, 'key')} behind a failed job`,
     why: 'Their later jobs run only after `walrus queue redrive` or `walrus queue discard`',
     command: commandFor('failed', group),
+  };
+}
+
+function findLetters({ group, deadLetters = 0 }: QueueFacts): Finding | null {
+  if (deadLetters === 0) return null;
+  return {
+    severity: 'notice',
+    what: `has up to ${counted(deadLetters, 'dead letter')}`,
+    why: 'Their jobs run again only after `walrus queue redrive`; `walrus queue discard --dead-letters` gives them up',
+    command: commandFor('letters', group),
   };
 }
 

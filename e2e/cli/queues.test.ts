@@ -42,7 +42,9 @@ test(
         async () => (await client.admin.describeQueue('workers')).partitions[0]?.backlog === 0,
       );
       await Promise.all([queue.close(), running]);
-      expect(await run('redrive workers')).toBe('redrove 1 record\n');
+      expect(await run('letters workers')).toMatch(/jobs +0 +0 +1 .*Hopeless/);
+      expect(await run('discard workers --key other')).toBe('discarded 0 records\n');
+      expect(await run('redrive workers --job jobs/0:0')).toBe('redrove 1 record\n');
       expect(await run('describe workers')).toMatch(/jobs +0 +0 +1 +0 +1 +0 [^]*backoff.ms=2000/);
       expect(await run('jobs workers --state retrying')).toMatch(/jobs\/0 +0 +- +0/);
       expect([await run('pause workers'), await run('resume workers')]).toEqual([

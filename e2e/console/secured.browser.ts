@@ -148,7 +148,7 @@ test('partial rights never show as healthy or empty, and a denied page follows a
   await site.open('/');
   await signIn('ann');
   await site.sees('that your ACLs hide');
-  await site.sees(/Topics on disk\s*–/);
+  await site.sees(/Topics, one replica each\s*–/);
   expect(await site.page.getByText('is healthy').count()).toBe(0);
   await site.open('/groups/payroll');
   await site.sees('no offsets in the topics that you may see');

@@ -138,6 +138,7 @@ const SAMPLES: { readonly [Name in ApiName]: Extract<AnyRequest, { name: Name }>
   AlterGroupConfigs: { group: 'workers', changes: [] },
   ListFailed: { group: 'workers', skip: 0 },
   ResolveFailed: { group: 'workers', action: 'redrive' },
+  MarkLetters: { group: 'workers', topic: 'orders', partitions: [] },
   ListJobs: { group: 'workers', state: 'running' },
   FailJob: { group: 'workers', topic: 'orders', partition: 0, offset: 0, reason: '' },
   DeleteQueue: { group: 'workers' },

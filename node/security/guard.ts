@@ -54,6 +54,10 @@ export class Guard {
     this.#authorizer = authorizer;
   }
 
+  get isOff(): boolean {
+    return this.#authorizer.isOff;
+  }
+
   get isEnforced(): boolean {
     return this.#authorizer.isEnforced;
   }

@@ -49,6 +49,11 @@ export class AccessService extends Service {
     return permits('Describe') ? OPERATIONS.filter((each) => each !== 'All').filter(permits) : [];
   }
 
+  /** Whether ACLs can be added. */
+  acceptsAcls(): boolean {
+    return !this.guard.isOff;
+  }
+
   /** Whether a topic or group could be hidden from the principal. It does not tell if one is. */
   isLimited(principal: Principal): boolean {
     const { user, groups } = principal.caller;

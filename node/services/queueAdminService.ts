@@ -9,10 +9,8 @@ import {
 } from '../../base/configs/groupConfigs.ts';
 import {
   type ConfigConflict,
-  FAILED_PAGE_COUNT,
   type FailJobRequest,
   type FailedJob,
-  type FailedAction,
   type FailedRecords,
   type FailedResolution,
   type GroupConfigChange,
@@ -22,6 +20,7 @@ import {
   type QueuePartition,
   REASON_LENGTH_MAX,
   type ResetQueueRequest,
+  type ResolveFailedRequest,
 } from '../../protocol/client/queues.ts';
 import {
   deadLetterUserChanges,
@@ -29,25 +28,24 @@ import {
   groupConfigOf,
 } from '../coordinators/groups/groupConfigs.ts';
 import { backlogOf, sharesWithAdded } from '../coordinators/shares/backlog.ts';
-import { type Listed, listRanges, listedOf } from '../coordinators/shares/failedRecords.ts';
-import { listJobs } from '../coordinators/shares/jobList.ts';
+import { type Listed, listedOf } from '../coordinators/shares/failedRecords.ts';
 import { checkModeConfigs } from '../coordinators/shares/modeRules.ts';
 import { noShareGroup } from '../coordinators/shares/shareAdmin.ts';
 import { mergeWorkerConfigs } from '../coordinators/shares/workerConfigs.ts';
 import { onCluster, onGroup, onTopic, onTopics } from '../security/guard.ts';
 import type { Principal } from '../security/principal.ts';
 import { hasGroup } from '../state/groupQueries.ts';
-import { sizeOf } from '../state/offsetRanges.ts';
+import { rangeWith } from '../state/pendingRanges.ts';
 import { topicConfigsOf } from '../state/queries.ts';
-import { type ShareProgress, countRedrivable, failedRangesIn, keptIn } from '../state/shares.ts';
+import { type ShareProgress, countRedrivable } from '../state/shares.ts';
 import { retryConflicts } from './admin/retryConflicts.ts';
+import { type Chosen, U32_MAX, chooseFailed, listFailed } from './jobs/failedList.ts';
+import { listJobs } from './jobs/jobList.ts';
 import { Service } from './service.ts';
 
 const DEAD_LETTER_TOPIC = 'errors.deadletterqueue.topic.name';
 /** Partitions whose failed records are redriven at once. */
 const RESOLVED_COUNT_MAX = 64;
-/** The highest count that a response can have. */
-const U32_MAX = 2 ** 32 - 1;
 
 type ListedPartition = Listed & { readonly topic: string; readonly partition: number };
 
@@ -105,38 +103,18 @@ export class QueueAdminService extends Service {
    */
   async failed(
     principal: Principal,
-    { group, skip }: { readonly group: string; readonly skip: number },
+    request: { readonly group: string; readonly skip: number; readonly key?: string | undefined },
   ): Promise<FailedRecords & { readonly listed: ListedPartition[] }> {
+    const { group } = request;
     this.guard.authorize(principal, 'ListFailed', [onGroup('Describe', group)]);
     const shares = await this.#withFailed(principal, group);
-    const all = shares
-      .flatMap((share) =>
-        keptIn(share)
-          .map((record) => ({ share, record }))
-          .reverse(),
-      )
-      .sort((a, b) => b.record.failedAtMs - a.record.failedAtMs);
-    const records = all
-      .slice(skip, skip + FAILED_PAGE_COUNT)
-      .map(({ share: { topic, partition }, record }) => ({ topic, partition, ...record }));
-    let total = all.length;
-    for (const share of shares) {
-      const { topic, partition } = share;
-      const ranges = failedRangesIn(share);
-      const older = listRanges(
-        ranges,
-        Math.max(0, skip - total),
-        FAILED_PAGE_COUNT - records.length,
-      );
-      records.push(...older.map((record) => ({ topic, partition, ...record })));
-      total += sizeOf(ranges);
-    }
+    const page = await listFailed(this.backend, shares, request);
     const listed = shares.map((each) => ({
       topic: each.topic,
       partition: each.partition,
       ...listedOf(each),
     }));
-    return { total: Math.min(total, U32_MAX), records, listed };
+    return { ...page, listed };
   }
 
   /**
@@ -146,23 +124,31 @@ export class QueueAdminService extends Service {
    */
   async resolveFailed(
     principal: Principal,
-    { group, action }: { readonly group: string; readonly action: FailedAction },
+    request: ResolveFailedRequest,
     listed?: readonly ListedPartition[],
   ): Promise<FailedResolution> {
+    const { group, action } = request;
     const audited = this.guard.authorizeChange(principal, 'ResolveFailed', onGroup('Read', group));
     const bounds = new Map(listed?.map((each) => [`${each.topic}/${each.partition}`, each]));
     const total = { redriven: 0, discarded: 0, left: 0 };
-    const resolve = async (share: ShareProgress): Promise<void> => {
-      const bound = bounds.get(`${share.topic}/${share.partition}`);
+    const resolve = async (share: ShareProgress, chosen: Chosen | null): Promise<void> => {
+      const name = `${share.topic}/${share.partition}`;
+      const bound = bounds.get(name);
+      const offsets = chosen?.get(name)?.map(({ offset }) => offset);
       if (listed !== undefined && bound === undefined) return;
-      const result = await this.backend.queues.resolveFailed(share, action, bound);
-      for (const name of ['redriven', 'discarded', 'left'] as const)
-        total[name] = Math.min(total[name] + result[name], U32_MAX);
+      if (chosen !== null && offsets === undefined) return;
+      const selection = { listed: bound, offsets };
+      const result = await this.backend.queues.resolveFailed(share, action, selection);
+      for (const count of ['redriven', 'discarded', 'left'] as const)
+        total[count] = Math.min(total[count] + result[count], U32_MAX);
     };
     await audited(async () => {
       const shares = await this.#withFailed(principal, group);
-      while (shares.length > 0)
-        await Promise.all(shares.splice(0, RESOLVED_COUNT_MAX).map(resolve));
+      const chosen = await chooseFailed(this.backend, shares, request);
+      while (shares.length > 0) {
+        const some = shares.splice(0, RESOLVED_COUNT_MAX);
+        await Promise.all(some.map((share) => resolve(share, chosen)));
+      }
     });
     return total;
   }
@@ -187,12 +173,15 @@ export class QueueAdminService extends Service {
    */
   async jobs(
     principal: Principal,
-    { group, state }: { readonly group: string; readonly state: JobState },
+    request: {
+      readonly group: string;
+      readonly state: JobState;
+      readonly key?: string | undefined;
+    },
   ): Promise<ListedJobs> {
+    const { group } = request;
     this.guard.authorize(principal, 'ListJobs', [onGroup('Describe', group)]);
-    const { context, queues, shares } = this.backend;
-    const readable = await this.#readable(principal, group);
-    return await listJobs({ context, queues, reads: shares.reads }, readable, state);
+    return await listJobs(this.backend, await this.#readable(principal, group), request);
   }
 
   /**
@@ -203,9 +192,19 @@ export class QueueAdminService extends Service {
     const { group, topic } = request;
     const needs = [onGroup('Read', group), onTopic('Read', topic)] as const;
     const audited = this.guard.authorizeChange(principal, 'FailJob', ...needs);
-    const reason =
-      request.reason.slice(0, REASON_LENGTH_MAX).toWellFormed() || 'Failed by an operator.';
-    return await audited(() => this.backend.queues.fail({ ...request, reason }));
+    return await audited(async () => {
+      const { router, queues } = this.backend;
+      await router.barrier();
+      // Why its attempts have failed is what the operator needs before a redrive.
+      const { pending = [] } = router.metadata.shares.get(request) ?? {};
+      const error = rangeWith(pending, request.offset)?.error;
+      const given = request.reason || 'Failed by an operator.';
+      const whole = error === undefined ? given : `${given} Last error: ${error}`;
+      return await queues.fail({
+        ...request,
+        reason: whole.slice(0, REASON_LENGTH_MAX).toWellFormed(),
+      });
+    });
   }
 
   /** All configs of a group, which need not exist. */

@@ -11,6 +11,7 @@ import type { Backend } from './backend.ts';
 import { BackupService } from './backupService.ts';
 import { ClientService } from './clientService.ts';
 import { ClusterService } from './clusterService.ts';
+import { DeadLetterService } from './deadLetterService.ts';
 import { FetchService } from './fetchService.ts';
 import { GroupService } from './groupService.ts';
 import { MemberService } from './memberService.ts';
@@ -36,6 +37,7 @@ export interface Services {
   readonly groups: GroupService;
   readonly queues: QueueService;
   readonly queueAdmin: QueueAdminService;
+  readonly deadLetters: DeadLetterService;
   readonly transactions: TransactionService;
   readonly cluster: ClusterService;
   readonly backups: BackupService;
@@ -60,6 +62,7 @@ export function servicesOf(backend: Backend, { authorizer, passwords }: Security
     groups: new GroupService(backend, guard),
     queues: new QueueService(backend, guard),
     queueAdmin: new QueueAdminService(backend, guard),
+    deadLetters: new DeadLetterService(backend, guard),
     transactions: new TransactionService(backend, guard),
     cluster: new ClusterService(backend, guard),
     backups: new BackupService(backend, guard),

@@ -26,6 +26,7 @@ import { setTeams } from './handlers/teams.ts';
 import { deleteUser, endSession, putUser, setPasswordOrigin } from './handlers/users.ts';
 import { expireGroups, markIdleGroups } from './handlers/idleGroups.ts';
 import { markDiskLost } from './handlers/markDiskLost.ts';
+import { markLetters } from './handlers/markLetters.ts';
 import { nameCoordinator } from './handlers/nameCoordinator.ts';
 import { noteCompaction } from './handlers/noteCompaction.ts';
 import { noteSizes } from './handlers/noteSizes.ts';
@@ -195,6 +196,8 @@ function dispatch(state: MutableMetadata, command: Command): ApplyResult {
     case 'AlterMirrors':
     case 'UpdateMirrors':
       return alterMirrors(state, command);
+    case 'MarkLetters':
+      return markLetters(state, command);
     case 'ImportQueue':
       return importQueue(state, command);
     case 'SetAvailability':

@@ -22,6 +22,7 @@ import type {
   Replication,
 } from './types.ts';
 import type { ReplicaOffer } from './replicaOffer.ts';
+import type { Span } from '../../base/cluster/letterMarks.ts';
 import type { Level5Change, MirrorChange, MirrorSource } from '../../base/cluster/mirrors.ts';
 import type { QueuePart } from './mirrors/queueParts.ts';
 import type { QuotaRecord } from './storageQuotas.ts';
@@ -367,6 +368,15 @@ export type Command =
       readonly type: 'UpdateMirrors';
       readonly changes: readonly MirrorChange[];
       readonly nowMs: number;
+    }
+  | {
+      readonly type: 'MarkLetters';
+      readonly group: string;
+      readonly topic: string;
+      readonly partitions: readonly {
+        readonly partition: number;
+        readonly spans: readonly Span[];
+      }[];
     }
   | {
       readonly type: 'ImportQueue';

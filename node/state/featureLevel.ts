@@ -70,6 +70,7 @@ const COMMAND_FEATURES: { readonly [T in CommandType]?: EarlierFeature | Feature
   CreateMirror: 'mirrors',
   AlterMirrors: 'mirrors',
   ImportQueue: 'importedQueues',
+  MarkLetters: 'chosenJobs',
   UpdateSharesAndFailures: 'failedRecords',
   UpdateSharesAndRanges: 'failedRanges',
   UpdateJobs: 'jobQueues',

@@ -98,6 +98,10 @@ const REQUESTS: { readonly [Name in ApiName]: (request: RequestOf<Name>) => Need
   ResolveFailed: ({ group }) => [on('group', 'Read', group)],
   ListJobs: ({ group }) => [on('group', 'Describe', group)],
   FailJob: ({ group, topic }) => [on('group', 'Read', group), on('topic', 'Read', topic)],
+  MarkLetters: ({ group, topic, partitions }) => {
+    const operation = partitions.length === 0 ? 'Describe' : 'Read';
+    return [on('group', operation, `${group}.redrive`), on('topic', operation, topic)];
+  },
   DeleteQueue: ({ group }) => [on('group', 'Delete', group)],
 
   DescribeCluster: () => DESCRIBE_CLUSTER,

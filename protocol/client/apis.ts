@@ -114,6 +114,7 @@ export const APIS = {
   ResolveFailed: queues.resolveFailed,
   ListJobs: queues.listJobs,
   FailJob: queues.failJob,
+  MarkLetters: queues.markLetters,
   ListClients: listClients,
   TopClients: topClients,
   DescribeLoad: describeLoad,

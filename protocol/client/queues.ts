@@ -181,16 +181,24 @@ export function totalBacklogOf(
 const QUEUE_DESCRIPTION = struct({
   configs: list(struct({ name: text, value: text, isDefault: bool })),
   partitions: list(QUEUE_PARTITION),
+  /**
+   * At most so many dead letters wait for a redrive. It is absent without a dead-letter topic, and
+   * if the caller may not describe that, or it does not respond.
+   */
+  deadLetters: added(3, u64),
 });
 export type QueueDescription = ValueOf<typeof QUEUE_DESCRIPTION>;
 
-export const describeQueue = apiOf({
-  apiKey: 60,
-  name: 'DescribeQueue',
-  versions: { min: 0, max: 2 },
-  request: struct({ group: GROUP_NAME }),
-  response: QUEUE_DESCRIPTION,
-});
+export const describeQueue = {
+  ...apiOf({
+    apiKey: 60,
+    name: 'DescribeQueue',
+    versions: { min: 0, max: 3 },
+    request: struct({ group: GROUP_NAME }),
+    response: QUEUE_DESCRIPTION,
+  }),
+  downgrades: true,
+};
 
 const CONFIG_CHANGE = struct({ name: text, value: nullable(text) });
 export type GroupConfigChange = ValueOf<typeof CONFIG_CHANGE>;
@@ -252,6 +260,8 @@ const FAILED_RECORDS = struct({
       deliveryCount: u16,
       failedAtMs: u64,
       reason: text,
+      /** As in a listed job. */
+      key: since(1, nullable(text), null),
     }),
   ),
 });
@@ -261,7 +271,8 @@ export type FailedRecords = ValueOf<typeof FAILED_RECORDS>;
 export const listFailed = apiOf({
   apiKey: 70,
   name: 'ListFailed',
-  request: struct({ group: GROUP_NAME, skip: u32 }),
+  versions: { min: 0, max: 1 },
+  request: struct({ group: GROUP_NAME, skip: u32, key: added(1, text) }),
   response: FAILED_RECORDS,
 });
 
@@ -277,17 +288,28 @@ export const FAILED_RESOLUTION = struct({
 });
 export type FailedResolution = ValueOf<typeof FAILED_RESOLUTION>;
 
+const RESOLVE_REQUEST = struct({
+  group: GROUP_NAME,
+  action: FAILED_ACTION,
+  /** Each of these narrows the choice. */
+  key: added(1, text),
+  jobs: added(1, list(struct({ topic: TOPIC_NAME, partition: u32, offset: u64 }))),
+});
+export type ResolveFailedRequest = ValueOf<typeof RESOLVE_REQUEST>;
+
 export const resolveFailed = apiOf({
   apiKey: 71,
   name: 'ResolveFailed',
-  request: struct({ group: GROUP_NAME, action: FAILED_ACTION }),
+  versions: { min: 0, max: 1 },
+  request: RESOLVE_REQUEST,
   response: FAILED_RESOLUTION,
 });
 
 /** How many jobs one response lists. */
 export const JOB_PAGE_COUNT = 200;
 
-export const JOB_STATES = ['running', 'retrying', 'scheduled'] as const;
+/** A job is `waiting` for a worker, or for an earlier job of its key. */
+export const JOB_STATES = ['running', 'retrying', 'scheduled', 'waiting'] as const;
 export type JobState = (typeof JOB_STATES)[number];
 
 const LISTED_JOB = struct({
@@ -307,16 +329,23 @@ const LISTED_JOB = struct({
 });
 export type ListedJob = ValueOf<typeof LISTED_JOB>;
 
-const LISTED_JOBS = struct({ total: u64, jobs: list(LISTED_JOB) });
+const LISTED_JOBS = struct({
+  total: u64,
+  jobs: list(LISTED_JOB),
+  /** The search has ended early, so there may be more than `total`. */
+  isPartial: added(1, bool),
+});
 /** The jobs in one state that come first by `atMs`. */
 export type ListedJobs = ValueOf<typeof LISTED_JOBS>;
 
 export const listJobs = apiOf({
   apiKey: 105,
   name: 'ListJobs',
+  versions: { min: 0, max: 1 },
   request: struct({
     group: GROUP_NAME,
-    state: choice({ running: 1, retrying: 2, scheduled: 3 }, 'the state of a job'),
+    state: choice({ running: 1, retrying: 2, scheduled: 3, waiting: 4 }, 'the state of a job'),
+    key: added(1, text),
   }),
   response: LISTED_JOBS,
 });
@@ -338,4 +367,28 @@ export const failJob = apiOf({
   name: 'FailJob',
   request: FAIL_JOB_REQUEST,
   response: struct({ withinMs: u32 }),
+});
+
+const MARK_REQUEST = struct({
+  group: GROUP_NAME,
+  /** The dead-letter topic. */
+  topic: TOPIC_NAME,
+  /** The offsets that are handled now. Without any, nothing changes. */
+  partitions: list(struct({ partition: u32, spans: list(struct({ from: u64, to: u64 })) })),
+});
+export type MarkLettersRequest = ValueOf<typeof MARK_REQUEST>;
+
+const LETTER_MARKS = struct({
+  /** Whether the cluster can store marks with a text. That needs feature level 11. */
+  keepsGaps: bool,
+  marks: list(struct({ partition: u32, offset: u64, text })),
+});
+/** Which of a queue's dead letters are handled, as base/cluster/letterMarks.ts reads it. */
+export type LetterMarks = ValueOf<typeof LETTER_MARKS>;
+
+export const markLetters = apiOf({
+  apiKey: 112,
+  name: 'MarkLetters',
+  request: MARK_REQUEST,
+  response: LETTER_MARKS,
 });

@@ -27,6 +27,7 @@ export const SESSION = object({
   groups: optional(about(list(string), "The groups in the caller's token, as ACLs name them.")),
   isAuthenticated: boolean,
   isRestricted: about(boolean, 'Whether the node enforces ACLs or requires authentication.'),
+  acceptsAcls: about(boolean, 'Whether ACLs can be added, which needs access control.'),
   isLimited: about(boolean, 'Whether ACLs may hide topics or groups from the caller.'),
   acceptsPasswords: about(boolean, 'Whether the connection is encrypted or local.'),
   acceptsTokens: about(boolean, 'Whether OIDC tokens are accepted on this connection.'),

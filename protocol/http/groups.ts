@@ -4,17 +4,28 @@ import type { ValueOf } from './schema.ts';
 
 const PARTITION = { topic: string, partition: count };
 const LAG = about(nullable(count), 'Records after the committed offsets; null while unknown.');
+const REDRIVES = optional(
+  string,
+  "The queue whose handled dead letters this group records. It has no consumers, and its lag is the queue's letters.",
+);
 
 export const GROUPS = object({
   total: about(count, 'How many groups match.'),
   groups: list(
-    object({ name: string, lag: LAG, memberCount: nullable(count), topics: list(string) }),
+    object({
+      name: string,
+      lag: LAG,
+      memberCount: nullable(count),
+      topics: list(string),
+      redrives: REDRIVES,
+    }),
   ),
 });
 export type Groups = ValueOf<typeof GROUPS>;
 
 export const GROUP = object({
   name: string,
+  redrives: REDRIVES,
   lag: LAG,
   members: about(
     nullable(

@@ -30,8 +30,20 @@ const BACKLOG = {
   redrivable: about(count, 'Those that have no dead letter, and are kept for a redrive.'),
 };
 
+const DEAD_LETTER_COUNT = optional(
+  count,
+  'At most so many dead letters wait for a redrive. Absent if that is unknown.',
+);
+const KEY = about(
+  nullable(string),
+  'Its start, as UTF-8. null without one, or if it was not read.',
+);
+
+export const JOB_KEY = optional(string, 'Only those with exactly this key.');
+
 export const QUEUE = object({
   name: string,
+  deadLetters: DEAD_LETTER_COUNT,
   ...BACKLOG,
   partitions: list(object({ topic: string, partition: count, startOffset: count, ...BACKLOG })),
   configs: list(object({ name: string, value: string, isDefault: boolean })),
@@ -40,7 +52,16 @@ export type HttpQueue = ValueOf<typeof QUEUE>;
 
 export const QUEUES = object({
   total: count,
-  queues: list(object({ name: string, topics: list(string), ...BACKLOG })),
+  queues: list(
+    object({
+      name: string,
+      topics: list(string),
+      mode: optional(string, 'Absent, like `isPaused`, if the caller may not see the configs.'),
+      isPaused: optional(boolean),
+      deadLetters: DEAD_LETTER_COUNT,
+      ...BACKLOG,
+    }),
+  ),
 });
 export type HttpQueues = ValueOf<typeof QUEUES>;
 
@@ -73,6 +94,7 @@ export const FAILED = object({
       deliveryCount: count,
       failedAtMs: count,
       reason: string,
+      key: KEY,
     }),
   ),
 });
@@ -92,15 +114,29 @@ export const DEAD_LETTERS = object({
       topic: about(string, 'Of the failed record, as are the partition and offset.'),
       partition: count,
       offset: count,
+      letterPartition: about(count, 'In the dead-letter topic, as is `letterOffset`.'),
+      letterOffset: count,
+      key: KEY,
       deliveryCount: count,
       failedAtMs: count,
       reason: string,
     }),
   ),
-  cursor: about(string, 'Where these letters end, for a redrive.'),
+  cursor: optional(string, 'Where these letters end, for a redrive or discard. Absent with `key`.'),
   remaining: about(count, 'How many offsets of the dead-letter topic follow.'),
 });
 export type HttpDeadLetters = ValueOf<typeof DEAD_LETTERS>;
+
+export const RESOLVED_LETTERS = object({
+  redriven: count,
+  discarded: optional(count),
+  skipped: optional(count, 'Letters with neither a record nor a copy.'),
+  gone: optional(
+    count,
+    'Letters that stay, because only their copy is left. Discard them, or use `walrus queue redrive --if-gone append`.',
+  ),
+});
+export type HttpResolvedLetters = ValueOf<typeof RESOLVED_LETTERS>;
 
 export const FAILED_JOB = object({
   withinMs: about(
@@ -111,12 +147,13 @@ export const FAILED_JOB = object({
 
 export const JOBS = object({
   total: count,
+  isPartial: optional(boolean, 'The search has ended early, so there may be more than `total`.'),
   jobs: list(
     object({
       topic: string,
       partition: count,
       offset: count,
-      key: about(nullable(string), 'The first 200 bytes as UTF-8.'),
+      key: KEY,
       deliveryCount: count,
       atMs: about(count, 'When the running attempt began, or else when the job is due.'),
       worker: about(string, '`user@host:port` of the running or the last attempt.'),

@@ -52,6 +52,10 @@ export const PAGE = object({
   scanned: about(count, 'How many offsets this page covers, matching or not.'),
   skipped: optional(count, 'How many offsets before this page were deleted before they were read.'),
   remaining: about(count, 'How many offsets follow. 0 at the end of the topic.'),
+  held: optional(
+    list(object({ partition: count, offset: count, transactionalIds: list(string) })),
+    'Where open transactions end the read for now, and those of them that the caller may see.',
+  ),
 });
 export type Page = ValueOf<typeof PAGE>;
 

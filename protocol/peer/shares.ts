@@ -5,7 +5,9 @@
 import {
   added,
   bool,
+  bytes,
   list,
+  omissible,
   struct,
   text,
   u32,
@@ -22,6 +24,8 @@ import {
 } from '../client/queues.ts';
 
 const PARTITIONS = { ...QUEUE_NAME, partitions: list(u32) } as const;
+const LISTED = struct({ count: u64, latestAtMs: u64 });
+const UPCOMING = list(struct({ offset: u64, atMs: u64 }));
 
 const ACQUIRE_REQUEST = struct({
   ...PARTITIONS,
@@ -67,7 +71,7 @@ export const RESOLVE_LISTED = apiOf({
     ...QUEUE_NAME,
     partition: u32,
     action: FAILED_ACTION,
-    listed: struct({ count: u64, latestAtMs: u64 }),
+    listed: LISTED,
   }),
   response: FAILED_RESOLUTION,
 });
@@ -77,5 +81,27 @@ export const UPCOMING_JOBS = apiOf({
   apiKey: INTERNAL_API_KEY_MIN + 113,
   name: 'UpcomingJobs',
   request: struct({ ...QUEUE_NAME, partition: u32 }),
-  response: list(struct({ offset: u64, atMs: u64 })),
+  response: UPCOMING,
+});
+
+/** FindUpcoming: the same for one key. */
+export const FIND_UPCOMING = apiOf({
+  apiKey: INTERNAL_API_KEY_MIN + 115,
+  name: 'FindUpcoming',
+  request: struct({ ...QUEUE_NAME, partition: u32, key: bytes }),
+  response: UPCOMING,
+});
+
+/** ResolveChosen: redrives or discards the failed records at some offsets. */
+export const RESOLVE_CHOSEN = apiOf({
+  apiKey: INTERNAL_API_KEY_MIN + 116,
+  name: 'ResolveChosen',
+  request: struct({
+    ...QUEUE_NAME,
+    partition: u32,
+    action: FAILED_ACTION,
+    listed: omissible(LISTED),
+    offsets: list(u64),
+  }),
+  response: FAILED_RESOLUTION,
 });

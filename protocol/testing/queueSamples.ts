@@ -106,6 +106,7 @@ export const QUEUE_SAMPLES = {
           deliveryCount: fc.nat(1000),
           failedAtMs: count,
           reason: name,
+          key: fc.option(name),
         }),
       ),
     }),
@@ -135,6 +136,19 @@ export const QUEUE_SAMPLES = {
   FailJob: [
     fc.record({ group: name, topic: name, partition: u32, offset: u32, reason: name }),
     fc.record({ withinMs: u32 }),
+  ],
+  MarkLetters: [
+    fc.record({
+      group: name,
+      topic: name,
+      partitions: fc.array(
+        fc.record({ partition: u32, spans: fc.array(fc.record({ from: count, to: count })) }),
+      ),
+    }),
+    fc.record({
+      keepsGaps: fc.boolean(),
+      marks: fc.array(fc.record({ partition: u32, offset: count, text: name })),
+    }),
   ],
   DeleteQueue: [fc.record({ group: name }), empty],
 } as const;

@@ -2,7 +2,6 @@
 import { describe, expect, test } from '@jest/globals';
 import type { Client } from '../../../client/client.ts';
 import { headersOf } from '../../../client/consumer/consumedBatch.ts';
-import { redrive } from '../../../client/queue/redrive.ts';
 import { APIS } from '../../../protocol/client/apis.ts';
 import { DEAD_LETTER_HEADER } from '../../../protocol/deadLetter.ts';
 import { SecuredNode } from '../../testing/securedNode.ts';
@@ -88,7 +87,7 @@ describe('once the user who set up dead letters', () => {
     node.allow('ann', NEEDS.slice(0, -1));
     expect(await fail()).toEqual({ letterCount: 0, listed: ['Bad job.'] });
     node.allow('ann', NEEDS);
-    await node.wait(redrive(root(), 'g'));
+    await node.wait(root().redrive('g'));
     expect(await fail()).toEqual({ letterCount: 1, listed: [] });
   });
 
@@ -97,7 +96,7 @@ describe('once the user who set up dead letters', () => {
     await node.deleteUser('ann');
     expect(await fail()).toEqual({ letterCount: 0, listed: ['Bad job.'] });
     await setUp(root());
-    await node.wait(redrive(root(), 'g'));
+    await node.wait(root().redrive('g'));
     expect(await fail()).toEqual({ letterCount: 1, listed: [] });
   });
 });

@@ -50,6 +50,9 @@ export interface Dispatcher {
   /** The log may have grown. */
   moved(): void;
   /** The jobs that wait in the log for their time, the earliest first. */
-  upcoming(countMax: number): { readonly offset: number; readonly atMs: number }[];
+  upcoming(
+    countMax: number,
+    key?: Uint8Array,
+  ): { readonly offset: number; readonly atMs: number }[];
   close(): void;
 }

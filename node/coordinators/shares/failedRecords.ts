@@ -2,7 +2,7 @@
 import { assert } from '../../../base/assert.ts';
 import { WalrusError } from '../../../base/errors.ts';
 import type { FailedAction, FailedResolution } from '../../../protocol/client/queues.ts';
-import { type OffsetRange, below, sizeOf, subtract } from '../../state/offsetRanges.ts';
+import { type OffsetRange, below, rangesOf, sizeOf, subtract } from '../../state/offsetRanges.ts';
 import {
   type FailedRecord,
   type ShareProgress,
@@ -25,7 +25,8 @@ export interface Listed {
 export interface FailedSelection {
   /** Only those before this offset. */
   readonly endOffset?: number;
-  readonly listed?: Listed;
+  readonly listed?: Listed | undefined;
+  readonly offsets?: readonly number[] | undefined;
 }
 
 export interface Resolution extends FailedSelection {
@@ -56,15 +57,29 @@ function keptAmong(stored: ShareProgress, listed: Listed | undefined): readonly 
   );
 }
 
+function chosenAmong(
+  stored: ShareProgress,
+  { listed, offsets }: FailedSelection,
+): { kept: readonly FailedRecord[]; older: readonly OffsetRange[] } {
+  const kept = keptAmong(stored, listed);
+  const older = failedRangesIn(stored);
+  if (offsets === undefined) return { kept, older };
+  const chosen = new Set(offsets);
+  return {
+    kept: kept.filter(({ offset }) => chosen.has(offset)),
+    older: subtract(older, subtract(older, rangesOf([...chosen]))),
+  };
+}
+
 /**
  * Forgets a record only if it is pending again, deleted, or to be discarded.
  * @throws {WalrusError} CONFLICT, before any change.
  */
 export function resolveFailed(stored: ShareProgress, resolution: Resolution): FailedResolution {
   const { action, endOffset, logStartOffset, notes, requeue, onDiscarded } = resolution;
-  const kept = keptAmong(stored, resolution.listed);
+  const { kept, older } = chosenAmong(stored, resolution);
   const wantedFrom = action === 'redrive' ? logStartOffset : endOffset;
-  const ranges = below(failedRangesIn(stored), endOffset);
+  const ranges = below(older, endOffset);
   const unwanted = below(ranges, wantedFrom);
   for (const range of unwanted) {
     notes.forgetRange(range);

@@ -306,13 +306,13 @@ export class LocalShares {
   }
 
   /** @throws {WalrusError} NOT_LEADER, also until a new leader has read the log. */
-  upcoming(name: ShareName): ReturnType<Dispatcher['upcoming']> {
+  upcoming(name: ShareName, key?: Uint8Array): ReturnType<Dispatcher['upcoming']> {
     const stored = this.#services.context.metadata.state.shares.get(name);
     if (stored !== undefined && isCopied(stored)) return [];
     const opened = this.#open(name);
     if (opened instanceof WalrusError) throw opened;
     if (opened.dispatcher?.isLoaded === false) throw notShareLeader(name);
-    return opened.dispatcher?.upcoming(JOB_PAGE_COUNT) ?? [];
+    return opened.dispatcher?.upcoming(JOB_PAGE_COUNT, key) ?? [];
   }
 
   /** Any node can read a queue's records. */

@@ -3,6 +3,7 @@
  * It waits for all of them at once, but without locking: it could not cancel the slower ones.
  */
 import { sleep } from '../../../base/system/clock.ts';
+import { supports } from '../../../base/cluster/features.ts';
 import { WalrusError } from '../../../base/errors.ts';
 import { KeyedSemaphore } from '../../../base/scheduling/keyedSemaphore.ts';
 import { MIB, type NodeId } from '../../../base/units.ts';
@@ -24,6 +25,8 @@ import {
   ACQUIRE_SHARES,
   AWAIT_SHARES,
   type AcquireRequest,
+  FIND_UPCOMING,
+  RESOLVE_CHOSEN,
   RESOLVE_LISTED,
   RESOLVE_SHARE,
   UPCOMING_JOBS,
@@ -37,7 +40,7 @@ import type { ServerContext } from '../../server/serverContext.ts';
 import type { ShareName } from '../../state/shares.ts';
 import { shareConfigsOf } from '../groups/groupConfigs.ts';
 import type { Dispatcher } from './dispatcher.ts';
-import type { Listed } from './failedRecords.ts';
+import type { FailedSelection } from './failedRecords.ts';
 import type { LocalShares } from './localShares.ts';
 import { ShareAdmin } from './shareAdmin.ts';
 import { shareLeaderOf } from './shareLeader.ts';
@@ -101,6 +104,8 @@ export class QueueRouter {
     rpc.handle(RESOLVE_LISTED, (request) =>
       local.resolveFailed(request, request.action, { listed: request.listed }),
     );
+    rpc.handle(RESOLVE_CHOSEN, (request) => local.resolveFailed(request, request.action, request));
+    rpc.handle(FIND_UPCOMING, (request) => local.upcoming(request, request.key));
     rpc.handle(UPCOMING_JOBS, (request) => local.upcoming(request));
     rpc.handle(APIS.FailJob, (request) => local.fail(request));
     rpc.handle(APIS.Acknowledge, async (request) => ({
@@ -288,17 +293,26 @@ export class QueueRouter {
   /**
    * The earliest jobs that wait in a scheduled partition. @throws {WalrusError} As `acknowledge`.
    */
-  upcoming(name: ShareName): Promise<Readonly<ReturnType<Dispatcher['upcoming']>>> {
-    return this.#callLeader(UPCOMING_JOBS, name);
+  upcoming(
+    name: ShareName,
+    key?: Uint8Array,
+  ): Promise<Readonly<ReturnType<Dispatcher['upcoming']>>> {
+    if (key === undefined) return this.#callLeader(UPCOMING_JOBS, name);
+    checkChosenJobs(this.#router.metadata);
+    return this.#callLeader(FIND_UPCOMING, { ...name, key });
   }
 
   /** Redrives or discards a partition's failed records. @throws {WalrusError} As `acknowledge`. */
   resolveFailed(
     { group, topic, partition }: ShareName,
     action: FailedAction,
-    listed?: Listed,
+    { listed, offsets }: FailedSelection = {},
   ): Promise<FailedResolution> {
     const request = { group, topic, partition, action };
+    if (offsets !== undefined) {
+      checkChosenJobs(this.#router.metadata);
+      return this.#callLeader(RESOLVE_CHOSEN, { ...request, listed, offsets });
+    }
     return listed === undefined
       ? this.#callLeader(RESOLVE_SHARE, request)
       : this.#callLeader(RESOLVE_LISTED, { ...request, listed });
@@ -346,6 +360,13 @@ export class QueueRouter {
     }
     throw new WalrusError('NOT_LEADER', 'A partition of the queue has no leader at the moment');
   }
+}
+
+/** A leader of the previous release does not know those requests. */
+function checkChosenJobs(cluster: { readonly featureLevel: number }): void {
+  if (supports(cluster, 'chosenJobs')) return;
+  const message = 'Choosing single jobs needs feature level 11 (`walrus cluster upgrade`)';
+  throw new WalrusError('FEATURE_UNAVAILABLE', message);
 }
 
 function namesOf({ group, topic, partitions }: Omit<Led, 'leader'>): ShareName[] {

@@ -258,10 +258,15 @@ export class Schedule implements Dispatcher {
     this.#follower.moved();
   }
 
-  upcoming(countMax: number): { offset: number; atMs: number }[] {
+  upcoming(countMax: number, key?: Uint8Array): { offset: number; atMs: number }[] {
     const index = this.#index;
-    return index
-      .earliestOnes(countMax)
+    const slots =
+      key === undefined
+        ? index.earliestOnes(countMax)
+        : [index.find(hashKey({ bytes: key, keyStart: 0, keyLength: key.length }))];
+    // The metadata lists the jobs that are pending.
+    return slots
+      .filter((slot) => slot !== NO_SLOT && index.isListed(slot))
       .map((slot) => ({ offset: index.offsetOf(slot), atMs: index.timeOf(slot) }));
   }
 

@@ -144,8 +144,11 @@ const HANDLERS: Handlers = {
   Acknowledge: (request, { services, principal }) =>
     services.queues.acknowledge(principal, request),
   ListQueues: (_, { services, principal }) => services.queueAdmin.list(principal),
-  DescribeQueue: ({ group }, { services, principal }) =>
-    services.queueAdmin.describe(principal, group),
+  DescribeQueue: async ({ group }, { services, principal }) => ({
+    ...(await services.queueAdmin.describe(principal, group)),
+    deadLetters: await services.deadLetters.count(principal, group),
+  }),
+  MarkLetters: (request, { services, principal }) => services.deadLetters.mark(principal, request),
   AlterGroupConfigs: (request, { services, principal }) =>
     services.queueAdmin.configure(principal, request),
   ResetQueue: (request, { services, principal }) => services.queueAdmin.reset(principal, request),

@@ -115,15 +115,36 @@ test('a dead letter whose record is gone stays listed', async () => {
   const [http, , { cursor }] = await withLetters();
   await http.ok('DELETE /topics/orders');
   expect(await http.send('POST /queues/q/dead-letters', { cursor })).toMatchObject({
-    body: { message: expect.stringContaining('--if-gone') },
+    status: 207,
+    body: { redriven: 0, gone: 2 },
   });
   expect((await http.ok<HttpDeadLetters>('GET /queues/q/dead-letters')).letters).toHaveLength(2);
+});
+
+test('one dead letter is discarded, and the lists tell what waits', async () => {
+  const [http, , { letters, cursor }] = await withLetters();
+  const { letterPartition, letterOffset } = letters[1]!;
+  const body = { action: 'discard', letters: [{ letterPartition, letterOffset }] };
+  expect(await http.ok('POST /queues/q/dead-letters', body)).toEqual({ redriven: 0, discarded: 1 });
+  expect(await http.ok('POST /queues/q/dead-letters', body)).toEqual({ redriven: 0 });
+  expect(await http.ok('POST /queues/q/dead-letters', { cursor })).toEqual({ redriven: 1 });
+  expect(await receive(http)).toMatchObject([{ value: 'job 0' }]);
+  await http.ok('PATCH /queues/q', { configs: { 'share.delivery.paused': 'true' } });
+  expect([await http.ok('GET /queues'), await http.ok('GET /groups')]).toMatchObject([
+    {
+      queues: [
+        { name: 'q', deadLetters: 0, isPaused: true, mode: 'plain' },
+        { name: 'q2', deadLetters: 3, isPaused: false },
+      ],
+    },
+    { groups: [{ name: 'q.redrive', redrives: 'q' }] },
+  ]);
 });
 
 /** The offsets of the jobs that fail: neighbors, and one that is too far for a shared read. */
 const FAILING = [3, 4, 9, 640];
 
-async function withScatteredLetters(): Promise<[HttpCluster, string]> {
+async function withScatteredLetters(): Promise<[HttpCluster, string | undefined]> {
   const http = await withJobs(700);
   await http.ok('POST /topics', { name: 'dead' });
   const configs = {
@@ -166,6 +187,9 @@ test.each([9, 640])('a redrive notices another record at offset %d', async (chan
   await http.ok('POST /topics/orders/records', jobs);
   await receive(http); // the queue consumes the new topic
   expect(await http.send('POST /queues/q/dead-letters', { cursor })).toMatchObject({
-    body: { message: expect.stringContaining(`offset ${changed} of orders/0`) },
+    body: { redriven: 3, gone: 1 },
+  });
+  expect(await http.ok('GET /queues/q/dead-letters')).toMatchObject({
+    letters: [{ offset: changed }],
   });
 });

@@ -364,3 +364,20 @@ test('paging back returns each record once, while records and partitions are add
   expect(seen).toHaveLength(40);
   expect(new Set(seen)).toEqual(new Set(numbered(40).map(({ value }) => value)));
 });
+
+test('a search finds a header as name=value, a long, and on request records with a schema', async () => {
+  await fill('shown', [
+    { value: 'a', headers: { source: 'web' } },
+    { value: 'source', headers: { other: 'web' } },
+    { key: { base64: 'AAAAAAAAACo=' }, value: 'b' },
+    { value: { base64: 'AAAAAAECBA==' } },
+  ]);
+  const found = async (query: string) =>
+    (await pagesOf('shown', query)).flatMap(({ records }) => records.map((each) => each.offset));
+  expect([
+    await found('search=source%3Dweb'),
+    await found('search=42'),
+    await found('search=PAID'),
+    await found('search=PAID&orEncoded=true'),
+  ]).toEqual([[0], [2], [], [3]]);
+});

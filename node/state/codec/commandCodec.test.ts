@@ -106,6 +106,7 @@ describe('encodeCommand() and decodeCommand()', () => {
       SetLeaseExtension: 230,
       SetPasswordOrigin: 231,
       ImportQueue: 245,
+      MarkLetters: 246,
       RestoreReplicas: 60,
       StopAwaiting: 61,
       StartShares: 75,

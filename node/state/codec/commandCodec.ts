@@ -131,6 +131,7 @@ export const COMMAND_NUMBERS = {
   SetLeaseExtension: 230,
   SetPasswordOrigin: 231,
   ImportQueue: 245,
+  MarkLetters: 246,
 } as const satisfies Record<CommandType, number>;
 
 const TYPES_BY_NUMBER: ReadonlyMap<number, CommandType> = new Map(

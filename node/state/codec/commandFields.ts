@@ -238,6 +238,11 @@ export const COMMAND_FIELDS: {
   }),
   AlterMirrors: struct({ changes: list(LEVEL_5_CHANGE), nowMs: u64 }),
   UpdateMirrors: struct({ changes: list(MIRROR_CHANGE), nowMs: u64 }),
+  MarkLetters: struct({
+    group: text,
+    topic: text,
+    partitions: list(struct({ partition: u32, spans: list(struct({ from: u64, to: u64 })) })),
+  }),
   ImportQueue: struct({ topic: struct({ name: text, topicId: u64 }), part: QUEUE_PART }),
   SetReplication: struct({ topic: TOPIC, factor: u8, isAutomatic: bool }),
   ...TIERING_COMMAND_FIELDS,

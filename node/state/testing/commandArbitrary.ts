@@ -408,6 +408,15 @@ const BY_TYPE: { readonly [T in CommandType]: fc.Arbitrary<Command> } = {
     changes: fc.array(aMirrorChange, { maxLength: 3 }),
     nowMs: u64,
   }),
+  MarkLetters: fc.record({
+    ...typed('MarkLetters'),
+    group: text,
+    topic: text,
+    partitions: fc.array(
+      fc.record({ partition: fc.nat(99), spans: fc.array(fc.record({ from: u64, to: u64 })) }),
+      { maxLength: 3 },
+    ),
+  }),
   ImportQueue: fc.record({
     ...typed('ImportQueue'),
     topic: aTopic,

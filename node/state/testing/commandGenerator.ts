@@ -411,6 +411,7 @@ type TestedApart =
   | 'AlterMirrors'
   | 'UpdateMirrors'
   | 'ImportQueue'
+  | 'MarkLetters'
   | 'AcceptLoss'
   | 'DeclarePolicies'
   | 'AlterHostRules'

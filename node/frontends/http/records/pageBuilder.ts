@@ -1,5 +1,4 @@
 /** Collects the matching records of fetched batches, up to the bounds of one page. */
-import { encodeUtf8 } from '../../../../base/binary/bytes.ts';
 import type { Sliced } from '../../../../base/scheduling/sliced.ts';
 import { KIB, MIB } from '../../../../base/units.ts';
 import type { FetchedPartition } from '../../../../protocol/client/fetch.ts';
@@ -12,7 +11,7 @@ import {
 } from '../../../../protocol/recordBatch.ts';
 import { RecordIterator } from '../../../../protocol/recordIterator.ts';
 import { recordOf } from './data.ts';
-import { matcherOf } from './matcher.ts';
+import { RecordSearch, type Search } from './recordSearch.ts';
 
 const DEFAULT_LIMIT = 100;
 /** A page ends after the record that exceeds this. */
@@ -23,11 +22,8 @@ export const SCAN_BYTES_MAX = 16 * MIB;
 const SLICE_BYTES = 256 * KIB;
 const SLICE_RECORDS = 4096;
 
-export interface Selection {
+export interface Selection extends Search {
   readonly limit?: number | undefined;
-  readonly search?: string | undefined;
-  readonly ignoreCase?: boolean | undefined;
-  readonly in?: 'key' | 'value' | 'headers' | undefined;
   readonly truncate?: number | undefined;
 }
 
@@ -40,14 +36,14 @@ interface Range {
 export class PageBuilder {
   readonly records: HttpRecord[] = [];
   readonly #selection: Selection;
-  readonly #isIn: ReturnType<typeof matcherOf>;
+  readonly #search: RecordSearch;
   #keptBytes = 0;
   #scannedBytes = 0;
   #pausedAtBytes = 0;
 
   constructor(selection: Selection) {
     this.#selection = selection;
-    this.#isIn = matcherOf(selection.search ?? '', selection.ignoreCase === true);
+    this.#search = new RecordSearch(selection);
   }
 
   /** How many more records fit. */
@@ -79,9 +75,11 @@ export class PageBuilder {
       const records = new RecordIterator(batch);
       this.#scannedBytes += records.bytes.length;
       // One search of the whole batch rules most batches out.
-      const stoppedAt = this.#isIn(records.bytes)
-        ? yield* this.#addBatch(records, partition, { from, to }, countMax)
-        : null;
+      const mayMatch = this.#search.mayBeIn(records.bytes);
+      const stoppedAt =
+        mayMatch || this.#search.wantsEncoded
+          ? yield* this.#addBatch(records, partition, { from, to }, { countMax, mayMatch })
+          : null;
       if (stoppedAt !== null) return stoppedAt;
       if (this.#scannedBytes - this.#pausedAtBytes < SLICE_BYTES) continue;
       this.#pausedAtBytes = this.#scannedBytes;
@@ -94,28 +92,18 @@ export class PageBuilder {
     record: RecordIterator,
     partition: number,
     { from, to }: Range,
-    countMax: number,
+    { countMax, mayMatch }: { readonly countMax: number; readonly mayMatch: boolean },
   ): Sliced<number | null> {
     for (let count = 1; record.next() && record.offset < to; count += 1) {
       if (count % SLICE_RECORDS === 0) yield;
-      if (record.offset < from || !this.#matches(record)) continue;
+      if (record.offset < from) continue;
+      const isEncoded = this.#search.isEncoded(record);
+      if (!isEncoded && !(mayMatch && this.#search.matches(record))) continue;
       if (this.capacity === 0 || this.records.length >= countMax) return record.offset;
-      const kept = recordOf(record, partition, this.#selection.truncate);
+      const kept = recordOf(record, partition, isEncoded ? Infinity : this.#selection.truncate);
       this.records.push(kept);
       this.#keptBytes += kept.isTruncated === true ? JSON.stringify(kept).length : kept.sizeBytes;
     }
     return null;
-  }
-
-  #matches(record: RecordIterator): boolean {
-    const { search = '', in: part } = this.#selection;
-    if (search === '') return true;
-    const looksAt = (name: typeof part): boolean => part === undefined || part === name;
-    return (
-      (looksAt('value') && this.#isIn(record.value())) ||
-      (looksAt('key') && this.#isIn(record.key())) ||
-      (looksAt('headers') &&
-        record.headers().some(({ key, value }) => this.#isIn(encodeUtf8(key)) || this.#isIn(value)))
-    );
   }
 }

@@ -26,6 +26,8 @@ const PARTITION_BYTES_MIN = 64 * KIB;
 const PAGE_MS_MAX = 500;
 /** A long poll counts as one more waiting request for every so many partitions. */
 const PARTITIONS_PER_REQUEST = 100;
+/** Of the open transactions in one partition. */
+const NAMED_COUNT_MAX = 10;
 const FOREIGN_CURSOR =
   'the cursor belongs to another topic or partition, or the topic was deleted and created again';
 
@@ -154,6 +156,22 @@ export class TopicReader {
       const to = offset(Math.min(scan.end, this.#endAt(at) ?? Infinity));
       return sum + this.#offsetsAt(at).count(from, to);
     }, 0);
+  }
+
+  /** The partitions in which the last page has met an open transaction. */
+  async describeHeld(): Promise<Page['held']> {
+    if (this.#held.size === 0) return undefined;
+    const { services, principal } = this.#call;
+    const all = await services.transactions.list(principal, 'all');
+    const open = all.filter(({ state }) => state === 'Ongoing');
+    return [...this.#held].map(([at, { stableOffset }]) => {
+      const { topic, partition } = this.#fetchPartition(at, stableOffset);
+      const own = open.filter(({ partitions }) =>
+        partitions.some((each) => each.topic === topic && each.partition === partition),
+      );
+      const transactionalIds = own.slice(0, NAMED_COUNT_MAX).map((each) => each.transactionalId);
+      return { partition, offset: stableOffset, transactionalIds };
+    });
   }
 
   async #page(): Promise<Page> {

@@ -98,7 +98,10 @@ function recordSources({ services, principal }: Call): RecordSources {
         (await services.queueAdmin.list(principal)).groups.filter((name) =>
           services.access.operations(principal, 'group', name).includes('Describe'),
         ),
-      describeQueue: (group) => services.queueAdmin.describe(principal, group),
+      describeQueue: async (group) => ({
+        ...(await services.queueAdmin.describe(principal, group)),
+        deadLetters: await services.deadLetters.count(principal, group),
+      }),
     },
     async highWatermark(topic, partition) {
       // As for groups below.

@@ -32,8 +32,9 @@ export const GROUP_ROUTES = {
       return {
         total: names.length,
         groups: (await describeFirst(call, names.slice(skip))).map(
-          ({ name, lag, members, offsets }) => ({
+          ({ name, redrives, lag, members, offsets }) => ({
             name,
+            redrives,
             lag,
             memberCount: members?.length ?? null,
             topics: topicsOf({ members, offsets }),
@@ -94,6 +95,7 @@ async function describe({ services, principal }: Call, name: string): Promise<Gr
   const isKnown = offsets.length > 0 && offsets.every(({ lag }) => lag !== undefined);
   return {
     name,
+    redrives: services.deadLetters.queueOf(principal, name),
     lag: isKnown ? offsets.reduce((sum, { lag = 0 }) => sum + lag, 0) : null,
     members:
       members?.map(({ memberId, clientName, address, reads }) => ({

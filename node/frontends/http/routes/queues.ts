@@ -2,6 +2,7 @@
 import { assertDefined } from '../../../../base/assert.ts';
 import { WalrusError } from '../../../../base/errors.ts';
 import {
+  FAILED_PAGE_COUNT,
   JOB_STATES,
   POSTPONE_MS_MAX,
   REASON_LENGTH_MAX,
@@ -12,8 +13,10 @@ import {
   ACKNOWLEDGED,
   FAILED,
   FAILED_JOB,
+  type HttpQueue,
   type HttpReceived,
   JOBS,
+  JOB_KEY,
   LISTED,
   QUEUE,
   QUEUES,
@@ -45,6 +48,7 @@ const LISTED_COUNT_MAX = 100;
 /** Topic, partition, offset and lock id. */
 const RECEIPT = /^([\w.-]{1,249}):(\d{1,9}):(\d{1,15}):([\w-]{1,64})$/;
 const NAMED = { queue: GROUP_NAME };
+const JOB_PLACE = { topic: TOPIC_NAME, partition: integer(0, PARTITION_MAX), offset: count };
 
 const RECEIVE = object({
   topic: TOPIC_NAME,
@@ -97,13 +101,18 @@ export const QUEUE_ROUTES = {
       const { groups } = await services.queueAdmin.list(principal);
       const names = groups.filter((name) => name.toLowerCase().includes(search.toLowerCase()));
       const queues = names.slice(skip, skip + LISTED_COUNT_MAX).map(async (name) => {
-        const isAllowed = services.access.operations(principal, 'group', name).includes('Describe');
+        const operations = services.access.operations(principal, 'group', name);
+        const isAllowed = operations.includes('Describe');
         const partitions = isAllowed ? await services.queueAdmin.partitions(principal, name) : [];
         return {
           name,
           topics: [...new Set(partitions.map(({ topic }) => topic))],
           ...totalBacklogOf(partitions),
-          ...(!isAllowed && { backlog: null, ready: null }),
+          ...(isAllowed
+            ? { deadLetters: await services.deadLetters.count(principal, name) }
+            : { backlog: null, ready: null }),
+          ...(operations.includes('DescribeConfigs') &&
+            modeIn(services.queueAdmin.configs(principal, name))),
         };
       });
       return { total: names.length, queues: await Promise.all(queues) };
@@ -117,17 +126,18 @@ export const QUEUE_ROUTES = {
     response: QUEUE,
     async handle({ services, principal }, { queue }) {
       const found = await services.queueAdmin.describe(principal, queue);
-      return { name: queue, ...totalBacklogOf(found.partitions), ...found };
+      const deadLetters = await services.deadLetters.count(principal, queue);
+      return { name: queue, ...totalBacklogOf(found.partitions), ...found, deadLetters };
     },
   }),
   listJobs: route({
     method: 'GET',
     path: '/queues/{queue}/jobs',
     summary: 'Lists up to 200 jobs: those that have run for the longest, or are due first.',
-    params: { ...NAMED, state: optional(oneOf(...JOB_STATES), 'Default: running.') },
+    params: { ...NAMED, state: optional(oneOf(...JOB_STATES), 'Default: running.'), key: JOB_KEY },
     response: JOBS,
-    handle: ({ services, principal }, { queue, state = 'running' }) =>
-      services.queueAdmin.jobs(principal, { group: queue, state }),
+    handle: ({ services, principal }, { queue, state = 'running', key }) =>
+      services.queueAdmin.jobs(principal, { group: queue, state, key }),
   }),
   failJob: route({
     method: 'POST',
@@ -135,9 +145,7 @@ export const QUEUE_ROUTES = {
     summary: 'Fails a job that runs, retries or is due, without further attempts.',
     params: NAMED,
     body: object({
-      topic: TOPIC_NAME,
-      partition: integer(0, PARTITION_MAX),
-      offset: count,
+      ...JOB_PLACE,
       reason: optional(string, 'For the list of failed records, or the dead letter.'),
     }),
     response: FAILED_JOB,
@@ -148,10 +156,10 @@ export const QUEUE_ROUTES = {
     method: 'GET',
     path: '/queues/{queue}/failed',
     summary: 'Lists failed records that have no dead letter: 1,000 at a time, the latest first.',
-    params: { ...NAMED, skip: optional(count, 'How many records to leave out.') },
+    params: { ...NAMED, skip: optional(count, 'How many records to leave out.'), key: JOB_KEY },
     response: FAILED,
-    handle: ({ services, principal }, { queue, skip = 0 }) =>
-      services.queueAdmin.failed(principal, { group: queue, skip }),
+    handle: ({ services, principal }, { queue, skip = 0, key }) =>
+      services.queueAdmin.failed(principal, { group: queue, skip, key }),
   }),
   resolveFailedRecords: route({
     method: 'POST',
@@ -161,11 +169,13 @@ export const QUEUE_ROUTES = {
     body: object({
       action: oneOf('redrive', 'discard'),
       listed: optional(LISTED, 'From their list. Records that have failed since then stay.'),
+      key: JOB_KEY,
+      jobs: optional(list(object(JOB_PLACE), FAILED_PAGE_COUNT), 'Only these.'),
     }),
     response: RESOLVED,
     isPartial: ({ left }) => left > 0,
-    handle: ({ services, principal }, { queue }, { action, listed }) =>
-      services.queueAdmin.resolveFailed(principal, { group: queue, action }, listed),
+    handle: ({ services, principal }, { queue }, { listed, ...choice }) =>
+      services.queueAdmin.resolveFailed(principal, { ...choice, group: queue }, listed),
   }),
   alterQueue: route({
     method: 'PATCH',
@@ -191,6 +201,15 @@ export const QUEUE_ROUTES = {
     handle: ({ services, principal }, { queue }) => services.queueAdmin.delete(principal, queue),
   }),
 };
+
+function modeIn(configs: HttpQueue['configs']): { mode: string; isPaused: boolean } {
+  const valueOf = (wanted: string): string =>
+    configs.find(({ name }) => name === wanted)?.value ?? '';
+  return {
+    mode: valueOf('share.delivery.mode'),
+    isPaused: valueOf('share.delivery.paused') === 'true',
+  };
+}
 
 async function receive(
   call: Call,

@@ -42,10 +42,14 @@ const READ = {
     checked((text) =>
       text.length > SEARCH_LENGTH_MAX ? `it is longer than ${SEARCH_LENGTH_MAX} characters` : null,
     ),
-    'Only records that contain this text.',
+    'Only records that contain this text. A header also matches as `name=value`, and a whole number as 8 bytes.',
   ),
   ignoreCase: optional(boolean, 'Searches in any case. Default: false.'),
   in: optional(oneOf('key', 'value', 'headers'), 'Where to search. Default: everywhere.'),
+  orEncoded: optional(
+    boolean,
+    'With `search`: also returns, whole, each record that has a schema id there, for the caller to decode.',
+  ),
   truncate: optional(count, 'Cuts each key and value to this many bytes, for previews.'),
 };
 const ONE_RECORD = { topic: TOPIC_NAME, partition: count, offset: count };
@@ -73,7 +77,9 @@ export const RECORD_ROUTES = {
       if (waitMs > 0) call.countAs('waiting');
       const reader = await TopicReader.open(call, params);
       const page = await reader.next(waitMs);
-      return page.remaining > 0 ? page : { ...page, remaining: await reader.countHeldBack() };
+      if (page.remaining > 0) return page;
+      const held = await reader.describeHeld();
+      return { ...page, remaining: await reader.countHeldBack(), ...(held && { held }) };
     },
   }),
   tailRecords: streamRoute({

@@ -17,6 +17,7 @@ export const SESSION_ROUTES = {
       isAuthenticated: principal.authenticator.isDone,
       groups: principal.caller.groups,
       isRestricted: options.enforcesAcls || options.requiresUser,
+      acceptsAcls: services.access.acceptsAcls(),
       isLimited: services.access.isLimited(principal),
       acceptsPasswords: exchange.isPrivate,
       acceptsTokens: exchange.isPrivate && principal.authenticator.acceptsTokens,
