@@ -27,7 +27,7 @@ export default {
   // What hangs ends by it; a busy machine is no failure.
   testTimeout: 300_000,
   testPathIgnorePatterns: ['/node_modules/', '/dist/'],
-  modulePathIgnorePatterns: ['<rootDir>/dist/'],
+  modulePathIgnorePatterns: ['<rootDir>/dist/', '<rootDir>/.cache/bundles/'],
   // These have only ES modules.
   transformIgnorePatterns: [
     '/node_modules/(?!fast-check/|jose/|oauth4webapi/|modern-tar/|@exodus/bytes/)',
