@@ -172,6 +172,8 @@ export class Connection implements StreamHandlers {
   }
 
   receiveBuffer(): Uint8Array | null {
+    // Spilled bytes bypass the session, whose buffer goes back to the pool before the next read.
+    if (this.#stream.requests.spilledBytes > 0) return null;
     return this.#session?.receiveBuffer?.() ?? null;
   }
 

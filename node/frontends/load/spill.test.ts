@@ -1,7 +1,8 @@
 /** What clients see of the spill file, while others hold all the memory. */
-import { expect, test } from '@jest/globals';
+import { expect, jest, test } from '@jest/globals';
 import { assert } from '../../../base/assert.ts';
 import { concatBytes } from '../../../base/binary/bytes.ts';
+import type { StreamHandlers } from '../../../base/system/network.ts';
 import { KIB, MIB } from '../../../base/units.ts';
 import { encodeRequest } from '../../../protocol/kafka/clientFrames.ts';
 import { KAFKA_APIS } from '../../../protocol/kafka/messages/index.ts';
@@ -55,6 +56,17 @@ test('a new client is served at once and in order, and the file is emptied', asy
   );
   await node.run(10);
   expect(file.content).toHaveLength(0);
+});
+
+test('a socket gets no buffer for its next read that a spilled request will free', async () => {
+  const { node, server, spillFile, connect } = await crowded();
+  const accept = jest.spyOn(server, 'accept');
+  const { stream } = connect();
+  const frame = concatBytes([encodeRequest(Produce, { version: 9, correlationId: 9 }, LARGE)]);
+  stream.write(frame.subarray(0, 40 * KIB));
+  await node.cluster.runUntil(() => spillFile.usedBytes > 0, 400);
+  const [connection] = accept.mock.results.map(({ value }) => value as StreamHandlers);
+  expect(connection!.receiveBuffer!()?.length).toBeUndefined();
 });
 
 test('a text client gets its spilled value back', async () => {
