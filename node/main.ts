@@ -7,9 +7,10 @@
  */
 import * as zlib from 'node:zlib';
 import { Registry } from 'prom-client';
+import type { BufferPool } from '../base/binary/bufferPool.ts';
 import { ClockScope } from '../base/scheduling/clockScope.ts';
 import { WalrusError, isWalrusError, messageOf } from '../base/errors.ts';
-import { resetStream } from '../base/system/network.ts';
+import { NO_OWNER, resetStream } from '../base/system/network.ts';
 import type { Logger } from '../base/system/log.ts';
 import { nodeId } from '../base/units.ts';
 import { SOFTWARE_VERSION } from '../base/version.ts';
@@ -41,7 +42,8 @@ import { ThreadedDisk } from './io/disk/diskThread.ts';
 import { RealRandom } from './io/process/realRandom.ts';
 import { SchemaRegistry } from './io/schemas/schemaRegistry.ts';
 import { RealStores } from './io/store/realStores.ts';
-import { TcpNetwork } from './io/net/tcpNetwork.ts';
+import { nodeNetwork } from './io/net/nodeNetwork.ts';
+import type { TcpNetwork } from './io/net/tcpNetwork.ts';
 import { NodeTls } from './io/tls/nodeTls.ts';
 import { meteredDisk } from './metrics/meteredDisk.ts';
 import { AdminApi } from './admin/adminApi.ts';
@@ -50,7 +52,6 @@ import { LeaderAdmin } from './admin/leaderAdmin.ts';
 import { AuditLog } from './security/auditLog.ts';
 import type { ClientServer } from './frontends/clientServer.ts';
 import type { GroupLag } from './coordinators/lag/groupLag.ts';
-import { REFUSALS_COUNT_MAX } from './frontends/connectionLimit.ts';
 import { StreamPeerTransport } from './peers/peerTransport.ts';
 import type { TokenVerifier } from './security/tokenVerifier.ts';
 import { type LivenessView, livenessViewOf } from './start/livenessView.ts';
@@ -126,7 +127,7 @@ class NodeProcess implements RunningNode, AdminNode {
   readonly #random = new RealRandom();
   readonly #registry = new Registry();
   readonly #metrics = new PrometheusMetrics(this.#registry);
-  readonly #buffers = nodeBuffers();
+  readonly #buffers: BufferPool;
   readonly #network: TcpNetwork;
   readonly #transport: StreamPeerTransport;
   readonly #clientPorts: ClientPorts;
@@ -167,10 +168,12 @@ class NodeProcess implements RunningNode, AdminNode {
     this.#processStops.defer('cancelling timers', () => clock.end());
     this.#audit = new AuditLog(auditLoggerOf(settings, logger), clock);
     this.#processStops.defer('flushing the audit log', () => this.#audit.flush());
-    this.#network = new TcpNetwork({
-      maxStreams: settings.maxConnections + REFUSALS_COUNT_MAX,
-      onRefused: () => this.#server?.connectionRefused(),
+    this.#buffers = nodeBuffers(settings);
+    this.#network = nodeNetwork(settings, {
+      region: this.#buffers.region,
       logger,
+      onRefused: () => this.#server?.connectionRefused(),
+      onFailed: (error) => this.#fail(error),
     });
     this.#processStops.defer('closing connections', () => this.#network.close(LINGER_MS_MAX));
     const stops = (this.#nodeStops = new BoundedStops(clock, logger));
@@ -180,6 +183,7 @@ class NodeProcess implements RunningNode, AdminNode {
       random: this.#random,
       logger,
       buffers: this.#buffers,
+      hasBulkLane: settings.ioThreads > 0,
       maxQueueBytes: settings.maxPeerQueueBytes,
       secrets: peerSecretsOf(settings, logger),
       onDropped: () => this.#metrics.peerMessageDropped(),
@@ -294,7 +298,7 @@ class NodeProcess implements RunningNode, AdminNode {
         if (this.#server !== null && !this.#isStopping && !this.#nodeStops.hasBegun)
           return this.#server.accept(stream, listener);
         resetStream(stream); // not serving yet, or no longer: the client tries another node
-        return { onData: noop, onDrain: noop, onClose: noop };
+        return NO_OWNER;
       });
       const common = {
         logger: this.#logger,
@@ -329,7 +333,7 @@ class NodeProcess implements RunningNode, AdminNode {
 
   async #start(): Promise<void> {
     const settings = this.#settings;
-    const disk = meteredDisk(new ThreadedDisk(settings.dataDir), this.#metrics);
+    const threaded = new ThreadedDisk(settings.dataDir, this.#buffers.region);
     const node = new WalrusNode(
       nodeOptionsOf(settings, {
         peer: this.#peerAddress,
@@ -339,7 +343,7 @@ class NodeProcess implements RunningNode, AdminNode {
       {
         clock: this.#clock,
         random: this.#random,
-        disk,
+        disk: meteredDisk(threaded, this.#metrics),
         logger: this.#logger,
         transport: this.#transport,
         metrics: this.#metrics,
@@ -452,8 +456,4 @@ class NodeProcess implements RunningNode, AdminNode {
     await this.#nodeStops.run();
     await this.#processStops.run();
   }
-}
-
-function noop(): void {
-  // Nobody listens.
 }

@@ -282,13 +282,13 @@ export class WalrusNode {
   }
 
   #openStorage(): Promise<Engine> {
-    const { clock, disk, logger, random, unpacker } = this.#world;
+    const { clock, disk, logger, random, unpacker, buffers } = this.#world;
     const { nodeId, clusterId, directWrites, preparedBytesMin } = this.#options;
     const preparedReads = { unpacker, bytesMin: preparedBytesMin };
     const expected = clusterId === '' ? { nodeId } : { nodeId, clusterId };
     const queue = disk.openQueue(clock);
     const options = { disk, queue, clock, random, logger, expected, directWrites, preparedReads };
-    return this.opening.open(options, () => this.#throwIfStopped());
+    return this.opening.open({ ...options, region: buffers.region }, () => this.#throwIfStopped());
   }
 
   #assemble(storage: Engine, isCreator: boolean): NodeParts {

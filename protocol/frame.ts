@@ -11,6 +11,7 @@
  * alone only for a trusted sender), up to the limit for frames. With a pool, large ones are
  * collected in its buffers, which go back when the frame has been handled.
  */
+import { copyBytes } from '../base/binary/copy.ts';
 import { assert } from '../base/assert.ts';
 import type { BufferPool } from '../base/binary/bufferPool.ts';
 import { WalrusError } from '../base/errors.ts';
@@ -24,6 +25,7 @@ export const FRAME_HEADER_BYTES = 4;
 const KEPT_BUFFER_BYTES = 64 * 1024;
 /** How many times larger than the received part the buffer may be. */
 const GROWTH_FACTOR = 8;
+const RESERVED_BYTES_MAX = 2 * 1024 * 1024;
 
 export interface FrameDecoderOptions {
   /** The largest content of a frame, in bytes. */
@@ -48,7 +50,7 @@ export interface FrameDecoderOptions {
    * Without a pool, makes the buffers for large frames. They need not be cleared: a frame fills all
    * of its buffer before it is passed on.
    */
-  readonly allocate?: ((sizeBytes: number) => Uint8Array<ArrayBuffer>) | undefined;
+  readonly allocate?: ((sizeBytes: number) => Uint8Array) | undefined;
   /**
    * Called with the content of a frame. The view is only valid during the call, unless `isOwned` is
    * set: then the buffer belongs to the receiver.
@@ -66,8 +68,8 @@ export class FrameDecoder {
   #header = 0;
   #headerLength = 0;
   /** Content of the frame that is being collected. Empty buffer: none yet. */
-  #kept: Uint8Array<ArrayBuffer> = new Uint8Array(0);
-  #buffer: Uint8Array<ArrayBuffer> = this.#kept;
+  #kept: Uint8Array = new Uint8Array(0);
+  #buffer: Uint8Array = this.#kept;
   #collected = 0;
   #frameCount = 0;
   #error: WalrusError | null = null;
@@ -99,6 +101,17 @@ export class FrameDecoder {
   trim(): void {
     if (this.#kept.length > 0 && this.#collected === 0)
       this.#buffer = this.#kept = new Uint8Array(0);
+  }
+
+  /**
+   * The incomplete frame has been granted its memory. Unless it is very large, it gets all of that
+   * now, so that its buffer is not copied as it grows.
+   */
+  reserve(): void {
+    const length = this.announcedBytes;
+    const isWanted = this.#collected > 0 && length > KEPT_BUFFER_BYTES;
+    if (isWanted && this.#buffer.length < length && length <= RESERVED_BYTES_MAX)
+      this.#grow(length);
   }
 
   /** What has arrived of an incomplete frame's content. Valid until the next chunk. */
@@ -187,8 +200,10 @@ export class FrameDecoder {
         this.#grow(Math.min(length, Math.max(needed, 2 * this.#collected)));
       else this.#grow(capacityFor(length, isTrusted ? length : needed));
     }
-    const isInPlace = part.byteOffset === this.#collected && part.buffer === this.#buffer.buffer;
-    if (!isInPlace) this.#buffer.set(part, this.#collected);
+    const buffer = this.#buffer;
+    const isInPlace =
+      part.byteOffset === buffer.byteOffset + this.#collected && part.buffer === buffer.buffer;
+    if (!isInPlace) copyBytes(buffer, part, this.#collected);
     this.#collected = needed;
   }
 
@@ -198,7 +213,7 @@ export class FrameDecoder {
     const isLarge = capacity > KEPT_BUFFER_BYTES;
     const large = isLarge ? (pool?.take(capacity) ?? allocate?.(capacity)) : undefined;
     this.#buffer = large ?? new Uint8Array(capacity);
-    this.#buffer.set(old.subarray(0, this.#collected));
+    copyBytes(this.#buffer, old.subarray(0, this.#collected));
     if (old !== this.#kept) pool?.give(old);
   }
 

@@ -6,9 +6,14 @@
  * nothing reads it any more: no socket still sends it, and no view of it is left. If in doubt, do
  * not give it back: the garbage collector frees it. In the simulator and in tests, `spoils`
  * overwrites returned buffers, so that a later read is noticed.
+ *
+ * With I/O threads, buffers come from the region that those share, for as long as it has space. So
+ * a buffer need not begin at the start of its memory, and is copied with copy.ts.
  */
 import { assert } from '../assert.ts';
 import { KIB } from '../units.ts';
+import { copyBytes } from './copy.ts';
+import type { SharedRegion } from './sharedRegion.ts';
 
 /**
  * The sizes of buffers: powers of two, and slightly more for the headers around a batch of that
@@ -38,7 +43,7 @@ const POISON = 0xdb;
 
 /** Gives a buffer of at least a size. */
 export interface BufferSource {
-  take(sizeBytes: number): Uint8Array<ArrayBuffer>;
+  take(sizeBytes: number): Uint8Array;
 }
 
 /** New ones, in their exact size, for the garbage collector. */
@@ -49,35 +54,41 @@ export interface BufferPoolOptions {
   readonly maxFreeBytes: number;
   /** Overwrites returned buffers. */
   readonly spoils?: boolean;
+  readonly region?: SharedRegion | null;
 }
 
 /**
  * Free buffers by size. Those outside its sizes are allocated and dropped as if there were no pool.
  */
 export class BufferPool implements BufferSource {
+  readonly region: SharedRegion | null;
   readonly #options: BufferPoolOptions;
-  readonly #free: Uint8Array<ArrayBuffer>[][] = CLASS_BYTES.map(() => []);
-  readonly #freeSmall: Uint8Array<ArrayBuffer>[][] = SMALL_CLASS_BYTES.map(() => []);
-  readonly #freeMovable: Uint8Array<ArrayBuffer>[][] = CLASS_BYTES.map(() => []);
+  readonly #free: Uint8Array[][] = CLASS_BYTES.map(() => []);
+  readonly #freeSmall: Uint8Array[][] = SMALL_CLASS_BYTES.map(() => []);
+  readonly #freeMovable: Uint8Array[][] = CLASS_BYTES.map(() => []);
   #freeBytes = 0;
 
   constructor(options: BufferPoolOptions) {
     this.#options = options;
+    this.region = options.region ?? null;
   }
 
   get freeBytes(): number {
     return this.#freeBytes;
   }
 
-  /** A buffer of at least `sizeBytes`, usually larger. Its content is arbitrary. */
-  take(sizeBytes: number): Uint8Array<ArrayBuffer> {
+  /**
+   * A buffer of at least `sizeBytes`, usually larger. Its content is arbitrary.
+   * @param isShared - false for one that is kept for long, and would crowd the shared region.
+   */
+  take(sizeBytes: number, isShared = true): Uint8Array {
     if (sizeBytes < POOLED_BYTES_MIN) return new Uint8Array(sizeBytes);
     const index = CLASS_BYTES.findIndex((bytes) => bytes >= sizeBytes);
-    return this.#reuse(this.#free[index], CLASS_BYTES[index] ?? sizeBytes);
+    return this.#reuse(this.#free[index], CLASS_BYTES[index] ?? sizeBytes, isShared);
   }
 
   /** As `take`, for a batch in transit: a request can have thousands, so small ones are reused. */
-  takeBriefly(sizeBytes: number): Uint8Array<ArrayBuffer> {
+  takeBriefly(sizeBytes: number): Uint8Array {
     if (sizeBytes < SMALL_BYTES_MIN || sizeBytes >= POOLED_BYTES_MIN) return this.take(sizeBytes);
     const index = SMALL_CLASS_BYTES.findIndex((bytes) => bytes >= sizeBytes);
     return this.#reuse(this.#freeSmall[index], SMALL_CLASS_BYTES[index] ?? sizeBytes);
@@ -85,15 +96,18 @@ export class BufferPool implements BufferSource {
 
   /**
    * As `take`, for a buffer that is moved to another thread and back. That empties all its earlier
-   * views, whose lengths other users still count on, so these buffers are kept apart.
+   * views, whose lengths other users still count on, so these buffers are kept apart. One of
+   * the shared region needs no move.
    */
-  takeMovable(sizeBytes: number): Uint8Array<ArrayBuffer> {
+  takeMovable(sizeBytes: number): Uint8Array {
     if (sizeBytes < POOLED_BYTES_MIN) return new Uint8Array(sizeBytes);
     const index = CLASS_BYTES.findIndex((bytes) => bytes >= sizeBytes);
     return this.#reuse(this.#freeMovable[index], CLASS_BYTES[index] ?? sizeBytes);
   }
 
-  #reuse(free: Uint8Array<ArrayBuffer>[] | undefined, sizeBytes: number): Uint8Array<ArrayBuffer> {
+  #reuse(free: Uint8Array[] | undefined, sizeBytes: number, isShared = true): Uint8Array {
+    const shared = free === undefined || !isShared ? null : this.region?.take(sizeBytes);
+    if (shared) return shared;
     const found = free?.pop();
     if (found === undefined) return new Uint8Array(sizeBytes);
     this.#freeBytes -= found.length;
@@ -101,7 +115,7 @@ export class BufferPool implements BufferSource {
   }
 
   /** Takes back a whole buffer. Nothing else may use it any more. */
-  give(buffer: Uint8Array<ArrayBuffer>): void {
+  give(buffer: Uint8Array): void {
     const { length } = buffer;
     const isSmall = length <= POOLED_BYTES_MIN;
     const index = (isSmall ? SMALL_CLASS_BYTES : CLASS_BYTES).indexOf(length);
@@ -112,15 +126,16 @@ export class BufferPool implements BufferSource {
   }
 
   /** As `give`, for a buffer of `takeMovable`. */
-  giveMovable(buffer: Uint8Array<ArrayBuffer>): void {
+  giveMovable(buffer: Uint8Array): void {
     const keptBytes = this.#freeMovable.flat().reduce((sum, { length }) => sum + length, 0);
     const isFull = keptBytes + buffer.length > MOVABLE_SHARE * this.#options.maxFreeBytes;
     this.#keep(buffer, isFull ? undefined : this.#freeMovable[CLASS_BYTES.indexOf(buffer.length)]);
   }
 
-  #keep(buffer: Uint8Array<ArrayBuffer>, free: Uint8Array<ArrayBuffer>[] | undefined): void {
+  #keep(buffer: Uint8Array, free: Uint8Array[] | undefined): void {
     const { spoils, maxFreeBytes } = this.#options;
     if (spoils === true) buffer.fill(POISON);
+    if (this.region?.give(buffer) === true) return;
     if (free === undefined || this.#freeBytes + buffer.length > maxFreeBytes) return;
     assert(!free.includes(buffer), 'A buffer is given back once');
     free.push(buffer);
@@ -133,9 +148,9 @@ export class BufferPool implements BufferSource {
  * one returns the buffer. If one never does, the garbage collector frees it.
  */
 export class SharedBytes {
-  readonly bytes: Uint8Array<ArrayBuffer>;
+  readonly bytes: Uint8Array;
   readonly #pool: BufferPool;
-  readonly #buffer: Uint8Array<ArrayBuffer>;
+  readonly #buffer: Uint8Array;
   #userCount = 1;
 
   /** Starts with one user: the caller. */
@@ -143,7 +158,7 @@ export class SharedBytes {
     this.#pool = pool;
     this.#buffer = pool.takeBriefly(source.length);
     this.bytes = this.#buffer.subarray(0, source.length);
-    this.bytes.set(source);
+    copyBytes(this.bytes, source);
   }
 
   get hasOtherUsers(): boolean {

@@ -1,6 +1,7 @@
 /**
  * Bytes without Buffer: comparison, text, and bounds-checked readers and writers (little-endian).
  */
+import { copyBytes } from './copy.ts';
 import { AssertionError, assert } from '../assert.ts';
 import { WalrusError } from '../errors.ts';
 import { isCount } from '../units.ts';
@@ -49,7 +50,7 @@ export function concatBytes(parts: readonly Uint8Array[]): Uint8Array<ArrayBuffe
   const joined = new Uint8Array(length);
   let at = 0;
   for (const part of parts) {
-    joined.set(part, at);
+    copyBytes(joined, part, at);
     at += part.length;
   }
   return joined;
@@ -183,7 +184,7 @@ export class ByteWriter {
   /** Bytes without a length. */
   raw(bytes: Uint8Array): this {
     const at = this.#reserve(bytes.length);
-    this.#bytes.set(bytes, at);
+    copyBytes(this.#bytes, bytes, at);
     return this;
   }
 

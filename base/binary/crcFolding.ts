@@ -10,6 +10,7 @@
  *
  * The loop needs vector instructions, which JavaScript has only through WebAssembly.
  */
+import { copyBytes } from './copy.ts';
 import { KIB } from '../units.ts';
 
 const WINDOW_BYTES = 5275;
@@ -57,14 +58,14 @@ export function foldForCrc(bytes: Uint8Array, seed: number): Uint8Array | null {
   memory.fill(0, WINDOW_AT, PIECE_AT);
   for (let at = 0; at < clearedBytes; at += PIECE_BYTES) {
     const length = Math.min(PIECE_BYTES, clearedBytes - at);
-    memory.set(bytes.subarray(at, at + length), PIECE_AT);
+    copyBytes(memory, bytes.subarray(at, at + length), PIECE_AT);
     if (at === 0) addSeed(memory, seed);
     fold(WINDOW_AT, PIECE_AT, PIECE_AT + length);
     memory.copyWithin(WINDOW_AT, WINDOW_AT + length, PIECE_AT + length);
   }
   // The bytes of the remainder are not cleared, so they pass nothing on to each other.
   memory.fill(0, PIECE_AT, PIECE_AT + WINDOW_BYTES);
-  memory.set(bytes.subarray(clearedBytes), REMAINDER_AT);
+  copyBytes(memory, bytes.subarray(clearedBytes), REMAINDER_AT);
   fold(WINDOW_AT, REMAINDER_AT, REMAINDER_AT + WINDOW_BYTES);
   return memory.subarray(REMAINDER_AT, REMAINDER_AT + WINDOW_BYTES);
 }

@@ -6,22 +6,22 @@ import type { BufferPool, BufferSource } from './bufferPool.ts';
 
 export class ResponseBuffers implements BufferSource {
   readonly pool: BufferPool;
-  #taken: Uint8Array<ArrayBuffer>[] = [];
-  #adopted: Uint8Array<ArrayBuffer>[] = [];
+  #taken: Uint8Array[] = [];
+  #adopted: Uint8Array[] = [];
 
   constructor(pool: BufferPool) {
     this.pool = pool;
   }
 
   /** A buffer of at least this size, which is part of the response. */
-  take(sizeBytes: number): Uint8Array<ArrayBuffer> {
+  take(sizeBytes: number): Uint8Array {
     const buffer = this.pool.take(sizeBytes);
     this.#taken.push(buffer);
     return buffer;
   }
 
   /** Makes a whole buffer of the pool's `takeMovable` part of the response. */
-  adopt(buffer: Uint8Array<ArrayBuffer>): void {
+  adopt(buffer: Uint8Array): void {
     this.#adopted.push(buffer);
   }
 

@@ -33,6 +33,20 @@ export interface StreamHandlers {
   onEnd?(): void;
 }
 
+/** For a stream that was closed as it came. */
+export const NO_OWNER: StreamHandlers = {
+  onData: () => undefined,
+  onDrain: () => undefined,
+  onClose: () => undefined,
+};
+
+/** The owner of a connection that this side opens. */
+export interface ConnectHandlers extends StreamHandlers {
+  /** It is for many bytes, and may be slower to open and for a lone message. */
+  readonly isBulk?: boolean;
+  onOpen(): void;
+}
+
 /** What TLS has shown of the other end, before the first byte of the owner. */
 export interface StreamSecurity {
   /** The common name of its certificate, which a trusted authority has signed; null without one. */
@@ -97,7 +111,7 @@ export interface Network {
    * Connects to `host:port`. If nobody listens there, the first call to the handlers may be
    * `onClose`. Otherwise, `onOpen` comes first.
    */
-  connect(address: string, handlers: StreamHandlers & { onOpen(): void }): ByteStream;
+  connect(address: string, handlers: ConnectHandlers): ByteStream;
   /**
    * Listens; `accept` returns the handlers for each new stream.
    * @throws {WalrusError} ADDRESS_IN_USE

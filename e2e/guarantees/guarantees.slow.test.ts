@@ -6,7 +6,7 @@ import path from 'node:path';
 import { connect } from '../../client/index.ts';
 import type { Client } from '../../client/index.ts';
 import { Cluster, WHOLE_MS_MAX } from '../launcher/cluster.ts';
-import type { NodeProcess } from '../launcher/nodeProcess.ts';
+import { type NodeProcess, WITH_IO_THREADS } from '../launcher/nodeProcess.ts';
 import { waitFor } from '../../scripts/tools/wait.ts';
 import { walrus } from '../cli/walrus.ts';
 import { readBack } from '../load/readBack.ts';
@@ -19,7 +19,7 @@ let cluster: Cluster;
 let client: Client;
 
 beforeAll(async () => {
-  const settings = ['--max-segment-entries', String(SEGMENT_RECORDS)];
+  const settings = ['--max-segment-entries', String(SEGMENT_RECORDS), WITH_IO_THREADS];
   cluster = await Cluster.start({
     nodesCount: 3,
     directory,

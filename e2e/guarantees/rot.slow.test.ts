@@ -10,7 +10,7 @@ import { SeededRandom } from '../../base/system/random.ts';
 import { connect } from '../../client/index.ts';
 import { Cluster } from '../launcher/cluster.ts';
 import { logWith } from '../launcher/logs.ts';
-import type { NodeProcess } from '../launcher/nodeProcess.ts';
+import { type NodeProcess, WITH_IO_THREADS } from '../launcher/nodeProcess.ts';
 import { readBack } from '../load/readBack.ts';
 import { rotArenas } from '../chaos/rot.ts';
 import { waitFor } from '../../scripts/tools/wait.ts';
@@ -33,7 +33,7 @@ async function startCluster(): Promise<Cluster> {
   const cluster = await Cluster.start({
     nodesCount: 3,
     directory,
-    settings: ['--max-segment-entries', '500', '--scrub-interval', '1s'],
+    settings: ['--max-segment-entries', '500', '--scrub-interval', '1s', WITH_IO_THREADS],
   });
   cleanups.push(() => cluster.end());
   return cluster;

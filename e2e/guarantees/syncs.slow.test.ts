@@ -6,7 +6,7 @@ import path from 'node:path';
 import { connect, type Client } from '../../client/index.ts';
 import { pause, waitFor } from '../../scripts/tools/wait.ts';
 import { Cluster, WHOLE_MS_MAX } from '../launcher/cluster.ts';
-import { NODE_COMMAND } from '../launcher/nodeProcess.ts';
+import { NODE_COMMAND, WITH_IO_THREADS } from '../launcher/nodeProcess.ts';
 
 const TEST_MS_MAX = 180_000;
 /** Time for a wrong acknowledgement to arrive. A slow machine cannot fail the test by it. */
@@ -21,6 +21,7 @@ beforeAll(async () => {
     nodesCount: 3,
     directory: fs.mkdtempSync(path.join(os.tmpdir(), 'walrus-syncs-')),
     command: ['--require', path.join(__dirname, 'syncGate.ts'), ...NODE_COMMAND],
+    settings: [WITH_IO_THREADS],
   });
   client = await connect({ addresses: cluster.addresses });
   await waitFor('all vote', WHOLE_MS_MAX, async () => (await cluster.votersCount()) === 3);

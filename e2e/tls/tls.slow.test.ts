@@ -12,7 +12,7 @@ import type { Client } from '../../client/index.ts';
 import { Cluster } from '../launcher/cluster.ts';
 import { waitFor } from '../../scripts/tools/wait.ts';
 import { walrus } from '../cli/walrus.ts';
-import { createNodes } from '../launcher/nodeProcess.ts';
+import { WITH_IO_THREADS, createNodes } from '../launcher/nodeProcess.ts';
 import type { NodeProcess } from '../launcher/nodeProcess.ts';
 
 const TEST_MS_MAX = 240_000;
@@ -45,7 +45,7 @@ function writeNodeCertificate(directory: string): CertificateFiles {
 function settingsOf(files: CertificateFiles): string[] {
   return [
     ['--tls-cert-file', files.certFile, '--tls-key-file', files.keyFile],
-    ['--tls-ca-file', files.caFile],
+    ['--tls-ca-file', files.caFile, WITH_IO_THREADS],
   ].flat();
 }
 

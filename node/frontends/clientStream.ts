@@ -116,6 +116,12 @@ export class ClientStream {
     return this.#quota;
   }
 
+  /** As `StreamHandlers.receiveBuffer`. Only now may the decoder replace its buffer. */
+  receiveBufferOf(decoder: FrameDecoder): Uint8Array | null {
+    if (this.requests.heldBytes > 0) decoder.reserve();
+    return decoder.receiveBuffer;
+  }
+
   /** Bytes have come from the client. */
   received(bytes: number): void {
     this.#quota.take('produceBytesPerSecond', bytes);

@@ -5,6 +5,7 @@
  * Messages keep their order. The first one leaves as it is: most callbacks send no other, and it
  * shows whether the peer's queue is full. A bundle that is dropped later is like any lost message.
  */
+import { copyBytes } from '../../base/binary/copy.ts';
 import type { BufferPool } from '../../base/binary/bufferPool.ts';
 import { ByteWriter } from '../../base/binary/bytes.ts';
 import type { PeerTransport } from '../../base/system/network.ts';
@@ -75,7 +76,7 @@ export class Bundler {
     if (length === 0) return;
     const { transport, buffers } = this.#options;
     const buffer = buffers.takeBriefly(length);
-    buffer.set(writer.view());
+    copyBytes(buffer, writer.view());
     writer.clear();
     transport.send(address, [buffer.subarray(0, length)], () => buffers.give(buffer));
   }

@@ -9,7 +9,7 @@
 import { Backoff } from '../../base/scheduling/backoff.ts';
 import type { Timer } from '../../base/system/clock.ts';
 import { WalrusError } from '../../base/errors.ts';
-import type { ByteStream, StreamHandlers } from '../../base/system/network.ts';
+import type { ByteStream, ConnectHandlers } from '../../base/system/network.ts';
 import { hasCapacityFor } from '../../base/scheduling/queueCapacity.ts';
 import { FrameDecoder } from '../../protocol/frame.ts';
 import {
@@ -41,6 +41,13 @@ interface Message {
   readonly onReleased: (() => void) | undefined;
 }
 
+interface LaneOptions {
+  readonly trouble: TroubleLog;
+  readonly onFailed: () => void;
+  /** As `ConnectHandlers`. */
+  readonly isBulk: boolean;
+}
+
 type State = 'idle' | 'connecting' | 'greeting' | 'ready' | 'resting';
 
 export class OutgoingPeer {
@@ -50,6 +57,7 @@ export class OutgoingPeer {
   readonly #context: PeerContext;
   readonly #trouble: TroubleLog;
   readonly #onFailed: () => void;
+  readonly #isBulk: boolean;
   #state: State = 'idle';
   #stream: ByteStream | undefined;
   /** Of the present connection. */
@@ -72,7 +80,8 @@ export class OutgoingPeer {
    */
   #hasSpoken = false;
 
-  constructor(address: string, context: PeerContext, trouble: TroubleLog, onFailed: () => void) {
+  constructor(address: string, context: PeerContext, { trouble, onFailed, isBulk }: LaneOptions) {
+    this.#isBulk = isBulk;
     this.#onFailed = onFailed;
     this.#address = address;
     this.#context = context;
@@ -102,9 +111,14 @@ export class OutgoingPeer {
     }
     this.#waiting.push({ parts, onReleased });
     this.#waitingBytes += bytes;
+    this.open();
+    return true;
+  }
+
+  /** Connects as soon as it may, unless it has a connection. */
+  open(): void {
     if (this.#state === 'idle') this.#connect();
     else if (this.#state === 'resting') this.#planConnect();
-    return true;
   }
 
   /** The peer has sent something on its own connection. */
@@ -169,7 +183,7 @@ export class OutgoingPeer {
   /**
    * The handlers of one connection. They ignore everything once it is no longer the present one.
    */
-  #handlers(): StreamHandlers & { onOpen(): void; stream: ByteStream | undefined } {
+  #handlers(): ConnectHandlers & { stream: ByteStream | undefined } {
     const decoder = new FrameDecoder({
       maxFrameBytes: HELLO_FRAME_LIMIT_BYTES,
       what: 'peer answer',
@@ -181,6 +195,7 @@ export class OutgoingPeer {
     });
     const handlers = {
       stream: undefined as ByteStream | undefined,
+      isBulk: this.#isBulk,
       onOpen: () => {
         if (this.#isPresent(handlers.stream)) this.#greet();
       },

@@ -38,6 +38,8 @@ export interface PeerTransportOptions {
   readonly local: () => LocalPeer;
   /** How many bytes may wait for one peer (setting `maxPeerQueueBytes`). */
   readonly maxQueueBytes?: number;
+  /** Whether the network has faster connections for bulk data (`ConnectHandlers.isBulk`). */
+  readonly hasBulkLane?: boolean;
   /** The largest message. */
   readonly maxMessageBytes?: number;
   /** For a node with an admin token. */

@@ -6,6 +6,7 @@
  *
  * Callers give the timeouts of a healthy cluster, and this file adds the grace for starved nodes.
  */
+import { copyBytes } from '../../base/binary/copy.ts';
 import { assert } from '../../base/assert.ts';
 import { NEW_BUFFERS } from '../../base/binary/bufferPool.ts';
 import type { BufferPool, BufferSource } from '../../base/binary/bufferPool.ts';
@@ -242,7 +243,7 @@ export class TransportPeerRpc implements PeerRpc {
     if (outstanding === undefined) return; // a repeated answer, or one after the time-out
     // A copy, because the receiver uses the answer after this turn, when the buffer is reused.
     const copy = outstanding.buffers.take(message.length).subarray(0, message.length);
-    copy.set(message);
+    copyBytes(copy, message);
     const response: unknown = decodeRpcResponse(outstanding.api, copy);
     this.#outstanding.take(correlationId);
     outstanding.timer.cancel();

@@ -1,4 +1,4 @@
-import { afterEach, describe, expect, test } from '@jest/globals';
+import { afterEach, describe, expect, jest, test } from '@jest/globals';
 import { BufferPool } from '../../base/binary/bufferPool.ts';
 import { decodeUtf8Lossy, encodeUtf8 } from '../../base/binary/bytes.ts';
 import type { LogFields, LogLevel } from '../../base/system/log.ts';
@@ -14,7 +14,7 @@ import {
 } from '../../protocol/peer/envelope.ts';
 import { RealClock } from '../io/process/realClock.ts';
 import { TcpNetwork } from '../io/net/tcpNetwork.ts';
-import { StreamPeerTransport } from './peerTransport.ts';
+import { BULK_BYTES_MIN, BULK_IDLE_MS, StreamPeerTransport } from './peerTransport.ts';
 import { STUCK_MS } from './receipts.ts';
 import type { PeerTransportOptions } from './peerContext.ts';
 import { FakeNetwork } from '../testing/fakeNetwork.ts';
@@ -124,6 +124,30 @@ describe('StreamPeerTransport over a network in memory', () => {
     const lengths = b.received.map((line) => line.length - '1 node1:6000 '.length);
     expect(lengths.toSorted((x, y) => x - y)).toEqual([5, LARGE_MESSAGE_BYTES]);
     expect([network.connectCount, b.transport.connectionCount()]).toEqual([2, 2]);
+  });
+
+  test('moves all but urgent messages to the bulk lane while some are bulky', async () => {
+    const { clock, network, a, b } = await pair({ hasBulkLane: true });
+    const bulky = 'x'.repeat(BULK_BYTES_MIN);
+    say(a, b, bulky); // it does not wait for the lane to open
+    a.transport.sendUrgent(b.address, [encodeUtf8('urgent')]);
+    clock.advance(1);
+    expect([b.received.length, network.connectCount]).toEqual([2, 3]);
+    const lane = network.streams.find(({ handlers }) => Reflect.get(handlers!, 'isBulk') === true)!;
+    const write = jest.spyOn(lane, 'write');
+    const usesLane = (send: () => void): boolean => {
+      write.mockClear();
+      send();
+      return write.mock.calls.length > 0;
+    };
+    const small = (): void => void say(a, b, 'small');
+    expect(usesLane(small)).toBe(true);
+    expect(usesLane(() => a.transport.sendUrgent(b.address, [encodeUtf8(bulky)]))).toBe(false);
+    clock.advance(BULK_IDLE_MS);
+    expect(usesLane(small)).toBe(false);
+    expect(usesLane(() => say(a, b, bulky))).toBe(true);
+    clock.advance(1);
+    expect(b.received).toHaveLength(6);
   });
 
   test('accepts a message that is larger than its queue, when that is half empty', async () => {

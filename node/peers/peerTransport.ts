@@ -10,6 +10,8 @@
  *   waiting bytes per peer is limited.
  * - Urgent messages and large ones each have a connection of their own. Otherwise, heartbeats and
  *   Raft messages would wait behind records, and a busy node could be taken for dead.
+ * - With I/O threads, the other messages use a fourth connection, in a thread, while some of them
+ *   are bulky. They all change over together, so they keep their order, except in that moment.
  * - TCP takes minutes to notice a dead connection, after a cut cable or the loss of a host. So if a
  *   peer gets messages but says nothing for `SILENCE_MS`, the connection is replaced. It is also
  *   replaced when the peer connects from a new IP address, since such a peer is not silent, and
@@ -24,7 +26,7 @@ import type {
   PeerMembership,
   PeerTransport,
 } from '../../base/system/network.ts';
-import { MIB } from '../../base/units.ts';
+import { KIB, MIB } from '../../base/units.ts';
 import { LARGE_MESSAGE_BYTES, PEER_FRAME_HEADER_BYTES } from '../../protocol/peer/envelope.ts';
 import { IncomingPeers } from './incomingPeers.ts';
 import { OutgoingPeer } from './outgoingPeer.ts';
@@ -37,10 +39,20 @@ const DEFAULT_QUEUE_BYTES = 64 * MIB;
 const DEFAULT_MESSAGE_BYTES = 66 * MIB;
 
 /** The connections to one address. Each is opened with its first message. */
-type Lanes = readonly [usual: OutgoingPeer, urgent: OutgoingPeer, large: OutgoingPeer];
+type Lanes = readonly [
+  usual: OutgoingPeer,
+  urgent: OutgoingPeer,
+  large: OutgoingPeer,
+  bulk: OutgoingPeer,
+];
 const USUAL = 0;
 const URGENT = 1;
 const LARGE = 2;
+const BULK = 3;
+/** A smaller message costs the event loop no more than its way through a thread would. */
+export const BULK_BYTES_MIN = 32 * KIB;
+/** After this long without such a message, small ones take the shorter way again. */
+export const BULK_IDLE_MS = 1000;
 
 /** The transport between nodes over a `Network`. */
 export class StreamPeerTransport implements PeerTransport {
@@ -49,6 +61,8 @@ export class StreamPeerTransport implements PeerTransport {
   readonly #outgoing = new Map<string, Lanes>();
   /** Where the last hello of each peer address came from, the oldest first. */
   readonly #sourceIps = new Map<string, string>();
+  /** When a peer last got a bulky message. */
+  readonly #bulkyMs = new WeakMap<Lanes, number>();
   readonly #incoming: IncomingPeers;
   #receiver: ((from: PeerIdentity, message: Uint8Array) => void) | undefined;
   #listener: Listener | undefined;
@@ -61,6 +75,7 @@ export class StreamPeerTransport implements PeerTransport {
     this.#context = {
       maxQueueBytes: DEFAULT_QUEUE_BYTES,
       maxMessageBytes: DEFAULT_MESSAGE_BYTES,
+      hasBulkLane: false,
       ...rest,
       local: () => {
         const local = options.local();
@@ -133,10 +148,25 @@ export class StreamPeerTransport implements PeerTransport {
     if (bytes > max) {
       throw new AssertionError(`A message between nodes has at most ${max} bytes, has ${bytes}`);
     }
-    const peer = this.#lanesOf(address)[bytes > LARGE_MESSAGE_BYTES ? LARGE : lane];
+    const peer = this.#choose(this.#lanesOf(address), lane, bytes);
     const isTaken = peer.send(parts, bytes, onReleased);
     if (!isTaken) this.#onDropped();
     return isTaken;
+  }
+
+  #choose(lanes: Lanes, lane: typeof USUAL | typeof URGENT, bytes: number): OutgoingPeer {
+    if (bytes > LARGE_MESSAGE_BYTES) return lanes[LARGE];
+    if (lane === URGENT || !this.#context.hasBulkLane) return lanes[lane];
+    const bulk = lanes[BULK];
+    const nowMs = this.#context.clock.monotonicMs();
+    if (bytes >= BULK_BYTES_MIN) {
+      this.#bulkyMs.set(lanes, nowMs);
+      bulk.open();
+    }
+    const idleMs = nowMs - (this.#bulkyMs.get(lanes) ?? -Infinity);
+    // A long queue stays the only one, which keeps the peer's bound and the order.
+    if (lanes[USUAL].queuedBytes > LARGE_MESSAGE_BYTES || !bulk.isReady) return lanes[USUAL];
+    return idleMs < BULK_IDLE_MS || bulk.queuedBytes >= BULK_BYTES_MIN ? bulk : lanes[USUAL];
   }
 
   problemOf(address: string): WalrusError | null {
@@ -206,8 +236,9 @@ export class StreamPeerTransport implements PeerTransport {
     const onFailed = (): void => {
       for (const each of lanes) each.siblingFailed();
     };
-    const lane = (): OutgoingPeer => new OutgoingPeer(address, this.#context, trouble, onFailed);
-    const lanes: Lanes = [lane(), lane(), lane()];
+    const lane = (isBulk: boolean): OutgoingPeer =>
+      new OutgoingPeer(address, this.#context, { trouble, onFailed, isBulk });
+    const lanes: Lanes = [lane(false), lane(false), lane(true), lane(true)];
     this.#outgoing.set(address, lanes);
     return lanes;
   }

@@ -1,4 +1,5 @@
 /** Answers requests of other nodes to this disk's replicas: fence, copy, read (R2, R5, S2). */
+import { copyOf } from '../../base/binary/copy.ts';
 import type { BufferSource } from '../../base/binary/bufferPool.ts';
 import { WalrusError, isWalrusError } from '../../base/errors.ts';
 import type { Offset, SegmentId } from '../../base/units.ts';
@@ -240,7 +241,7 @@ class ReplicaService {
    */
   async #copyOnceNamed(request: CopySegmentRequest): Promise<Offset> {
     const { segmentId, epoch } = request;
-    const batches = request.batches.slice(); // the message ends with this turn
+    const batches = copyOf(request.batches); // the message ends with this turn
     const producerSnapshot = request.producerSnapshot.slice();
     await this.#metadata.barrier();
     this.segmentFor(request);

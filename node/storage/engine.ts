@@ -162,7 +162,7 @@ export class Engine implements StorageEngine {
       blockIndexes: new Map(),
       coldNumbers: new NumberStore(),
       warmIds: new Set(),
-      runs: new RunPool(),
+      runs: new RunPool(options.region),
       tails: new TailCache(),
       writer: new StreamWriter(arenas, allocator, sync === 'always' && directWrites),
       frameHeader: newFrameHeader(),

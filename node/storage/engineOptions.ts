@@ -1,4 +1,5 @@
 /** How the storage of a disk is opened. */
+import type { SharedRegion } from '../../base/binary/sharedRegion.ts';
 import type { WalrusError } from '../../base/errors.ts';
 import type { Clock } from '../../base/system/clock.ts';
 import type { DiskQueue } from '../../base/system/diskQueue.ts';
@@ -35,6 +36,8 @@ export interface OpenStorageOptions extends BootOptions {
   readonly queue?: DiskQueue;
   /** Whether streams may bypass the page cache (streamWriter.ts). Default: false. */
   readonly directWrites?: boolean | StreamRules;
+  /** Memory that the queue's thread shares, for the staged bytes. */
+  readonly region?: SharedRegion | null;
   /** How a fetch's large reads of old records are made off the event loop. */
   readonly preparedReads?: PreparedReadOptions | undefined;
   /**

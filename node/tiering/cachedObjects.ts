@@ -179,7 +179,7 @@ export class CachedObjects {
   }
 
   #add(source: PartitionExtent, chunks: readonly Chunk[], body: Uint8Array | null): void {
-    const taken = chunks.map(({ sizeBytes }) => this.#buffers.take(sizeBytes));
+    const taken = chunks.map(({ sizeBytes }) => this.#buffers.take(sizeBytes, false));
     for (const [at, download] of this.#downloads.chunks(source, chunks, body, taken).entries()) {
       const chunk = assertDefined(chunks[at], 'Each download has its chunk');
       const buffer = assertDefined(taken[at], 'Each chunk has its buffer');

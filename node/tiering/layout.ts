@@ -5,6 +5,7 @@
  * batches, and then the base offset of each aborted one as a u64. A page is only an index. The
  * metadata or a page has the checksum of an index, and the index has those of its chunks.
  */
+import { copyBytes } from '../../base/binary/copy.ts';
 import type { BufferSource } from '../../base/binary/bufferPool.ts';
 import { ByteReader, ByteWriter } from '../../base/binary/bytes.ts';
 import { crc32c } from '../../base/binary/crc32c.ts';
@@ -174,7 +175,7 @@ export function filler(targets: readonly Uint8Array[]): (piece: Uint8Array) => v
       target !== undefined && rest.length > 0;
       [target] = left
     ) {
-      target.set(rest.subarray(0, target.length));
+      copyBytes(target, rest.subarray(0, target.length));
       if (rest.length < target.length) left[0] = target.subarray(rest.length);
       else left.shift();
       rest = rest.subarray(target.length);

@@ -64,7 +64,7 @@ async function* verifiedRuns(
       ({ part }, i) => `${part}/${Math.floor(i / CHUNKS_PER_REQUEST)}`,
     );
     for (const chunks of requests.values()) {
-      const buffers = chunks.map((chunk) => pool.take(chunk.sizeBytes));
+      const buffers = chunks.map((chunk) => pool.take(chunk.sizeBytes, false));
       const results = await Promise.allSettled(
         downloads.chunks({ at, extent }, chunks, index.body, buffers),
       );

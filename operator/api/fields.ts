@@ -133,6 +133,7 @@ export const FIELDS: readonly string[] = [
   'spec.config.compactionInterval',
   'spec.config.compactionBytesPerSecond',
   'spec.config.compactionMemoryBytes',
+  'spec.config.ioThreads',
   'spec.placement',
   'spec.placement.topologyKey',
   'spec.placement.nodeSelector',

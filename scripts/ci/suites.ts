@@ -84,6 +84,16 @@ export const KUBERNETES_MINUTES: Readonly<Record<string, number>> = {
 /** These start a cluster of their own, named `hosts`. */
 const OWN_CLUSTER = /^kubernetes\/(emptyVolumes|events|hosts|nodesPerHost|pool.*|returningHosts)$/;
 
+/** A small machine has no I/O threads by default, so these run a second time with them. */
+const WITH_THREADS = {
+  faults: { minutes: 3, command: 'npm run chaos -- --scenario faults --seed 2' },
+  bank: { minutes: 2, command: 'npm run chaos -- --scenario bank --seed 2' },
+  overload: { minutes: 8, command: 'npm run bench -- --only fleet' },
+  tiering: { minutes: 2, command: 'npm run e2e:tiering' },
+  clients: { minutes: 6, command: 'npm run e2e:kafka -- acceptance' },
+  failover: { minutes: 6, command: 'npm run e2e:kafka -- failover' },
+};
+
 /** `.ci/verify`, in the order in which they run. */
 export const VERIFY: readonly Suite[] = [
   row('workflows', 1, 'npm run lint:workflows', { needs: 'go' }),
@@ -116,6 +126,9 @@ export const VERIFY: readonly Suite[] = [
     row(`kafka/upstream/${name}`, minutes, `npm run e2e:upstream -- ${name}`, {
       needs: 'namespaces',
     }),
+  ),
+  ...Object.entries(WITH_THREADS).map(([name, { minutes, command }]) =>
+    row(`threads/${name}`, minutes, `WALRUS_IO_THREADS=2 ${command}`),
   ),
   row('upgrade', 15, FULL, { tests: '^e2e/upgrade/' }),
   row('full/node', 15, FULL, { tests: '^node/' }),

@@ -42,6 +42,15 @@ export const LIMITS = {
       'clients wait, or writes fail with OVERLOADED. At least `maxConnectionInFlightBytes`; the default grows to match. ' +
       'In a container with a memory limit, the default is a sixteenth of that, up to 256MiB.',
   }),
+  ioThreads: integer({
+    default: 0,
+    min: 0,
+    max: 8,
+    description:
+      'Threads for the sockets and TLS of clients, and of bulk data between nodes. The default ' +
+      'is 2 from four CPUs, 3 from eight, and at most one for each 512MiB of a memory limit. ' +
+      'It is 0 with fewer CPUs, or under 1GiB.',
+  }),
   maxPeerQueueBytes: bytes({
     default: 64 * MIB,
     min: MIB,

@@ -3,6 +3,7 @@
  * is sent as soon as it is ready. Produce requests reach their partition in the order in which they
  * arrived.
  */
+import { copyOf } from '../../../base/binary/copy.ts';
 import type { Timer } from '../../../base/system/clock.ts';
 import { WalrusError, isWalrusError } from '../../../base/errors.ts';
 import { requestSizeAdvice } from '../../../base/net/frameLimit.ts';
@@ -130,7 +131,7 @@ export class BinarySession implements StreamHandlers {
   }
 
   receiveBuffer(): Uint8Array | null {
-    return this.#decoder.receiveBuffer;
+    return this.#stream.receiveBufferOf(this.#decoder);
   }
 
   onData(chunk: Uint8Array): void {
@@ -279,7 +280,7 @@ export class BinarySession implements StreamHandlers {
     const isNext = this.#produceQueue === null && this.#services.node.knowsPartition(request);
     const appended = isNext
       ? writer.append(request)
-      : this.#queue(writer, { ...request, batches: request.batches.slice() });
+      : this.#queue(writer, { ...request, batches: copyOf(request.batches) });
     return { response: await appended, handed: null };
   }
 
@@ -294,7 +295,7 @@ export class BinarySession implements StreamHandlers {
     const enlisted = node.isEnlisted(claim, names)
       ? undefined
       : transactions.enlist(this.#principal, claimOf(claim, reservation), names);
-    const held = { ...request, batches: new Uint8Array(request.batches) };
+    const held = { ...request, batches: copyOf(request.batches) };
     return { response: await this.#queue(writer, held, enlisted), handed: null };
   }
 

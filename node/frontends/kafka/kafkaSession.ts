@@ -8,6 +8,7 @@
  * connection has closed and while the node stops: a producer with `acks=0` never sends it again.
  * Such producers are also read from after the node has sent them away (`lateRequests.ts`).
  */
+import { copyOf } from '../../../base/binary/copy.ts';
 import { type WalrusError, isWalrusError } from '../../../base/errors.ts';
 import { TURN_COST_MAX } from '../../../base/scheduling/workTurns.ts';
 import type { Timer } from '../../../base/system/clock.ts';
@@ -163,7 +164,7 @@ export class KafkaSession implements StreamHandlers {
   }
 
   receiveBuffer(): Uint8Array | null {
-    return this.#decoder.receiveBuffer;
+    return this.#stream.receiveBufferOf(this.#decoder);
   }
 
   onData(chunk: Uint8Array): void {
@@ -319,7 +320,7 @@ export class KafkaSession implements StreamHandlers {
     this.#meter.add(frame);
     this.#add(sizeBytes);
     if (isNext && this.#begin(entry)) return;
-    entry.frame = frame.slice(); // it is valid during this call only
+    entry.frame = copyOf(frame); // it is valid during this call only
     entry.received = null;
   }
 

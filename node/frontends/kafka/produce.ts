@@ -1,4 +1,5 @@
 /** Produce: each partition's batches go into the log as they are. */
+import { copyOf } from '../../../base/binary/copy.ts';
 import { assertDefined } from '../../../base/assert.ts';
 import { WalrusError } from '../../../base/errors.ts';
 import { invalidRecordsOf } from '../../../protocol/invalidRecords.ts';
@@ -81,7 +82,7 @@ export function produce(request: Request, call: KafkaCall): Promise<Response> {
     ...topic,
     partitionData: topic.partitionData.map((each) => ({
       ...each,
-      records: each.records && new Uint8Array(each.records),
+      records: each.records && copyOf(each.records),
     })),
   }));
   const names = part.names.map(({ topic, partition }) => ({ topic, partition }));

@@ -1,4 +1,5 @@
 /** From version 13, Produce names topics by their ids (KIP-516). This translates them. */
+import { copyOf } from '../../../base/binary/copy.ts';
 import { WalrusError, isWalrusError } from '../../../base/errors.ts';
 import { sleep } from '../../../base/system/clock.ts';
 import type { RequestOf, ResponseOf } from '../../../protocol/kafka/api.ts';
@@ -55,7 +56,7 @@ async function produceAfterBarrier(request: Request, call: KafkaCall): Promise<R
     ...topic,
     partitionData: topic.partitionData.map(({ index, records }) => ({
       index,
-      records: records && new Uint8Array(records),
+      records: records && copyOf(records),
     })),
   }));
   const errorCode = await catchUp(request, call).then(

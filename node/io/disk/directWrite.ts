@@ -5,6 +5,7 @@
  * the new bytes. They do so again after the write, for pages that a reader's readahead has cached
  * meanwhile. A cached write of the file must not run at the same time: one thread makes all writes.
  */
+import { copyBytes } from '../../../base/binary/copy.ts';
 import fs from 'node:fs';
 import process from 'node:process';
 import { assert } from '../../../base/assert.ts';
@@ -94,7 +95,7 @@ function copyFrom(parts: readonly Uint8Array[], skippedBytes: number, into: Uint
   let start = -skippedBytes;
   for (const part of parts) {
     if (start >= into.length) return;
-    into.set(part.subarray(Math.max(0, -start), into.length - start), Math.max(0, start));
+    copyBytes(into, part.subarray(Math.max(0, -start), into.length - start), Math.max(0, start));
     start += part.length;
   }
 }

@@ -7,6 +7,8 @@ import type { DiskOperation, WriteOperation } from '../../../base/system/diskQue
 export interface DiskWorkerData {
   readonly root: string;
   readonly window: SharedArrayBuffer;
+  /** The node's shared region, if it has one. */
+  readonly region: SharedArrayBuffer | null;
   /** A Float64Array with a row for each operation of a round. */
   readonly table: SharedArrayBuffer;
   /** An Int32Array of one cell, which the event loop sets to 1 to start a round. */
@@ -28,6 +30,11 @@ export const NO_WRITE = -1;
 export const IS_DIRECT = 1;
 export const MAY_LACK_SPACE = 2;
 export const LACKED_SPACE = 4;
+/**
+ * The window does not have the write's bytes, but a list of its parts: a Float64Array of offsets
+ * and lengths. A negative length means that the part is in the window instead of the region.
+ */
+export const IS_LIST = 8;
 
 export type OtherOperation = Exclude<DiskOperation, WriteOperation>;
 

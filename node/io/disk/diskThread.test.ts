@@ -4,6 +4,7 @@ import os from 'node:os';
 import path from 'node:path';
 import { afterAll, expect, test } from '@jest/globals';
 import { crc32c } from '../../../base/binary/crc32c.ts';
+import { SharedRegion } from '../../../base/binary/sharedRegion.ts';
 import { replacementOf, writeOf } from '../../../base/system/diskQueue.ts';
 import type {
   CommitResult,
@@ -17,7 +18,8 @@ import { MIB } from '../../../base/units.ts';
 import { ThreadedDisk } from './diskThread.ts';
 
 const root = fs.mkdtempSync(path.join(os.tmpdir(), 'walrus-thread-'));
-const queue = new ThreadedDisk(root).openQueue();
+const region = new SharedRegion(MIB);
+const queue = new ThreadedDisk(root, region).openQueue();
 
 afterAll(async () => {
   await queue.close();
@@ -56,6 +58,25 @@ test('commits of any size and number of writes reach their files in order', asyn
   );
   for (const { name, bytes, end } of files)
     expect(crc32c(fs.readFileSync(path.join(root, name)))).toBe(crc32c(bytes.subarray(0, end)));
+});
+
+test('parts in the shared region are lent until their commit is done', async () => {
+  const shared = region.take(MIB)!;
+  shared.set(randomBytes(new SeededRandom(2), MIB));
+  const small = [Uint8Array.of(1, 2, 3), shared.subarray(7), new Uint8Array(0), shared];
+  // With this much to copy, the write takes several rounds, and nothing of it is lent.
+  const large = [shared.subarray(0, 5000), new Uint8Array(9 * MIB).fill(4)];
+  const position = Buffer.concat(small).length;
+  await commit([{ kind: 'create', path: 'lent' }]);
+  const done = commit([
+    { kind: 'write', path: 'lent', position: 0, parts: small },
+    { kind: 'write', path: 'lent', position, parts: large },
+  ]);
+  expect(() => region.give(shared)).toThrow('only when no thread uses it');
+  expect(await done).toMatchObject({ error: null, doneCount: 2 });
+  const stored = fs.readFileSync(path.join(root, 'lent'));
+  expect(stored.equals(Buffer.concat([...small, ...large]))).toBe(true);
+  expect(region.give(shared)).toBe(true);
 });
 
 test('operations return their results', async () => {

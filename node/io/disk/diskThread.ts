@@ -1,12 +1,14 @@
 /**
  * A `DiskQueue` with a thread of its own (docs/adr/0400). A commit travels in rounds: its bytes are
  * copied into a window of shared memory, which belongs to the thread until it replies. Most commits
- * take one round, and so cost the event loop one wake-up each way.
+ * take one round, and so cost the event loop one wake-up each way. Bytes that are in the node's
+ * shared region already are lent to the thread for the round instead.
  */
 import path from 'node:path';
 import process from 'node:process';
 import { Worker } from 'node:worker_threads';
 import { assert, assertDefined } from '../../../base/assert.ts';
+import type { SharedRegion } from '../../../base/binary/sharedRegion.ts';
 import { messageOf, WalrusError } from '../../../base/errors.ts';
 import { PAGE_BYTES } from '../../../base/system/disk.ts';
 import { bytesOfWrite } from '../../../base/system/diskQueue.ts';
@@ -20,6 +22,7 @@ import type {
 import { MIB } from '../../../base/units.ts';
 import {
   IS_DIRECT,
+  IS_LIST,
   LACKED_SPACE,
   MAY_LACK_SPACE,
   NO_WRITE,
@@ -59,19 +62,24 @@ interface Commit {
 /** The disk of a node: each of its queues is a thread. */
 export class ThreadedDisk extends RealDisk {
   readonly #directory: string;
+  readonly #region: SharedRegion | null;
 
-  constructor(root: string) {
+  constructor(root: string, region: SharedRegion | null = null) {
     super(root);
+    this.#region = region;
     this.#directory = path.resolve(root);
   }
 
   openQueue(): DiskQueue {
-    return new DiskThread(this.#directory);
+    return new DiskThread(this.#directory, this.#region);
   }
 }
 
 class DiskThread implements DiskQueue {
   readonly #root: string;
+  readonly #region: SharedRegion | null;
+  /** Of the round in flight. */
+  readonly #loans: Uint8Array[] = [];
   readonly #worker: Worker;
   readonly #window = Buffer.from(new SharedArrayBuffer(WINDOW_BYTES));
   readonly #table = new Float64Array(new SharedArrayBuffer(8 * ROW.SIZE * ROWS_MAX));
@@ -85,14 +93,16 @@ class DiskThread implements DiskQueue {
   /** Set if the thread has died. */
   #failure: WalrusError | null = null;
 
-  constructor(root: string) {
+  constructor(root: string, region: SharedRegion | null) {
     this.#root = root;
+    this.#region = region;
     // The npm package runs compiled files.
     const file = new URL(`./diskWorker${path.extname(import.meta.url)}`, import.meta.url);
     this.#worker = new Worker(file, {
       workerData: {
         root,
         window: this.#window.buffer,
+        region: region?.memory ?? null,
         table: this.#table.buffer,
         signal: this.#signal.buffer,
       } satisfies DiskWorkerData,
@@ -151,6 +161,7 @@ class DiskThread implements DiskQueue {
   #startNext(): void {
     const [commit] = this.#commits;
     const error = this.#failure;
+    for (const bytes of this.#loans.splice(0)) this.#region?.endLoan(bytes);
     if (error) {
       for (const { done } of this.#commits.splice(0))
         setImmediate(done, { error, doneCount: 0, syncMs: 0 });
@@ -184,7 +195,8 @@ class DiskThread implements DiskQueue {
       if (operation.kind === 'write') {
         if (!paths.includes(operation.path)) paths.push(operation.path);
         this.#table[at + ROW.PATH] = paths.indexOf(operation.path);
-        start = this.#addWrite(commit, operation, at, start);
+        const listEnd = commit.sentBytes === 0 ? this.#addList(operation, at, start) : null;
+        start = listEnd ?? this.#addWrite(commit, operation, at, start);
         if (commit.sentBytes > 0) break;
       } else {
         this.#table[at + ROW.PATH] = NO_WRITE;
@@ -221,11 +233,36 @@ class DiskThread implements DiskQueue {
     table[at + ROW.POSITION] = write.position + sentBytes;
     table[at + ROW.START] = start;
     table[at + ROW.LENGTH] = length;
-    table[at + ROW.FLAGS] =
-      (write.isDirect === true ? IS_DIRECT : 0) |
-      (write.mayLackSpace === true ? MAY_LACK_SPACE : 0);
+    table[at + ROW.FLAGS] = flagsOf(write);
     commit.sentBytes = length < leftBytes ? sentBytes + length : 0;
     return (start + length + 7) & ~7;
+  }
+
+  /** As `addWrite`, for a whole write with parts in the region. Returns null if it does not fit. */
+  #addList(write: WriteOperation, at: number, start: number): number | null {
+    const region = this.#region;
+    const { parts } = write;
+    if (region === null || !parts.some((part) => region.has(part))) return null;
+    let end = start + 2 * Float64Array.BYTES_PER_ELEMENT * parts.length;
+    const copiedBytes = parts.reduce((sum, part) => sum + (region.has(part) ? 0 : part.length), 0);
+    if (end + copiedBytes > WINDOW_BYTES) return null;
+    const list = new Float64Array(this.#window.buffer, start, 2 * parts.length);
+    for (const [index, part] of parts.entries()) {
+      const isLent = region.lend(part);
+      list[2 * index] = isLent ? part.byteOffset : end;
+      list[2 * index + 1] = isLent ? part.length : -part.length;
+      if (isLent) this.#loans.push(part);
+      else {
+        this.#window.fill(part, end, end + part.length);
+        end += part.length;
+      }
+    }
+    const table = this.#table;
+    table[at + ROW.POSITION] = write.position;
+    table[at + ROW.START] = start;
+    table[at + ROW.LENGTH] = parts.length;
+    table[at + ROW.FLAGS] = flagsOf(write) | IS_LIST;
+    return (end + 7) & ~7;
   }
 
   #onReply(reply: RoundReply): void {
@@ -269,6 +306,10 @@ class DiskThread implements DiskQueue {
       else Object.assign(operation, result);
     }
   }
+}
+
+function flagsOf({ isDirect, mayLackSpace }: WriteOperation): number {
+  return (isDirect === true ? IS_DIRECT : 0) | (mayLackSpace === true ? MAY_LACK_SPACE : 0);
 }
 
 function deserializeError({ code, message, details }: ClonedError): WalrusError {

@@ -4,7 +4,7 @@ import { assertDefined } from '../../../base/assert.ts';
 import type { WalrusError } from '../../../base/errors.ts';
 import type { DiskOperation } from '../../../base/system/diskQueue.ts';
 import { OperationRunner } from '../../../base/system/operationRunner.ts';
-import { IS_DIRECT, LACKED_SPACE, MAY_LACK_SPACE, NO_WRITE, ROW } from './diskMessages.ts';
+import { IS_DIRECT, IS_LIST, LACKED_SPACE, MAY_LACK_SPACE, NO_WRITE, ROW } from './diskMessages.ts';
 import type {
   ClonedError,
   DiskWorkerData,
@@ -12,11 +12,13 @@ import type {
   Round,
   RoundReply,
 } from './diskMessages.ts';
+import { installSharedCopy } from '../threads/sharedCopy.ts';
 import { ParallelSyncs } from './parallelSyncs.ts';
 import { RealDisk, RealFile } from './realDisk.ts';
 
 const WITH_RESULTS: readonly OtherOperation['kind'][] = ['read', 'open', 'measure'];
 
+installSharedCopy();
 const port = assertDefined(parentPort, 'The disk worker runs in a thread');
 const data = workerData as DiskWorkerData;
 const table = new Float64Array(data.table);
@@ -27,6 +29,18 @@ const syncs = new ParallelSyncs((path) => runner.fileToSync(path), clock);
 
 function cell(row: number, column: number): number {
   return table[row * ROW.SIZE + column] ?? 0;
+}
+
+function partsOf(row: number): Uint8Array[] {
+  const start = cell(row, ROW.START);
+  const count = cell(row, ROW.LENGTH);
+  if ((cell(row, ROW.FLAGS) & IS_LIST) === 0) return [new Uint8Array(data.window, start, count)];
+  const region = assertDefined(data.region, 'Only a region has lent parts');
+  const list = new Float64Array(data.window, start, 2 * count);
+  return Array.from({ length: count }, (_, index) => {
+    const length = list[2 * index + 1] ?? 0;
+    return new Uint8Array(length < 0 ? data.window : region, list[2 * index], Math.abs(length));
+  });
 }
 
 function operationsOf([rowCount, paths, others]: Round): DiskOperation[] {
@@ -41,7 +55,7 @@ function operationsOf([rowCount, paths, others]: Round): DiskOperation[] {
       kind: 'write',
       path: assertDefined(paths[cell(row, ROW.PATH)], 'A write has a path'),
       position: cell(row, ROW.POSITION),
-      parts: [new Uint8Array(data.window, cell(row, ROW.START), cell(row, ROW.LENGTH))],
+      parts: partsOf(row),
       isDirect: (cell(row, ROW.FLAGS) & IS_DIRECT) !== 0,
       mayLackSpace: (cell(row, ROW.FLAGS) & MAY_LACK_SPACE) !== 0,
     });

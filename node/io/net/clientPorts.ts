@@ -29,7 +29,7 @@ export class ClientPorts {
     for (const { listener, port } of ports) {
       const take = (stream: ByteStream): StreamHandlers => accept(stream, listener);
       const gate = this.#gates.get(listener) ?? null;
-      const opened = await this.#network.listen(settings.clientHost, port, take, gate);
+      const opened = await this.#network.listenForBulk(settings.clientHost, port, take, gate);
       this.#listeners.push(opened);
     }
   }

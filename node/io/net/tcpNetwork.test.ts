@@ -1,4 +1,4 @@
-import { afterEach, describe, expect, jest, test } from '@jest/globals';
+import { afterAll, afterEach, beforeAll, describe, expect, jest, test } from '@jest/globals';
 import dns from 'node:dns';
 import { once } from 'node:events';
 import net from 'node:net';
@@ -7,7 +7,8 @@ import { concatBytes, decodeUtf8Lossy, encodeUtf8 } from '../../../base/binary/b
 import type { AskSystem } from '../../../base/net/hostAddresses.ts';
 import type { ByteStream, Listener, StreamHandlers } from '../../../base/system/network.ts';
 import { parseAddress } from '../../../base/net/address.ts';
-import { TcpNetwork } from './tcpNetwork.ts';
+import { TcpNetwork, type TcpNetworkOptions } from './tcpNetwork.ts';
+import { networkOn } from './threads/testing/networks.ts';
 
 let listeners: Listener[] = [];
 let streams: ByteStream[] = [];
@@ -63,7 +64,7 @@ async function listen(
   network: TcpNetwork,
   accept: (stream: ByteStream) => StreamHandlers,
 ): Promise<string> {
-  const listener = await network.listen('127.0.0.1', 0, (stream) => {
+  const listener = await network.listenForBulk('127.0.0.1', 0, (stream) => {
     streams.push(stream);
     return accept(stream);
   });
@@ -86,9 +87,18 @@ function echo(stream: ByteStream): StreamHandlers {
   };
 }
 
-for (const sharesBuffer of [true, false]) {
-  describe(`TcpNetwork reading by ${sharesBuffer ? 'its own buffer' : "'data' events"}`, () => {
-    const network = new TcpNetwork({ sharesBuffer, readBufferBytes: 64 * 1024 });
+for (const way of ['its own buffer', "'data' events", 'an I/O thread'] as const) {
+  describe(`TcpNetwork reading by ${way}`, () => {
+    const sharesBuffer = way !== "'data' events";
+    const place = way === 'an I/O thread' ? way : 'the event loop';
+    const networks: TcpNetwork[] = [];
+    const open = (options: TcpNetworkOptions = {}): TcpNetwork => {
+      networks.push(networkOn(place, { sharesBuffer, ...options }));
+      return networks.at(-1)!;
+    };
+    let network: TcpNetwork;
+    beforeAll(() => void (network = open({ readBufferBytes: 64 * 1024 })));
+    afterAll(() => Promise.all(networks.map((each) => each.close(0))));
 
     test('carries bytes both ways on many connections that share a read buffer', async () => {
       const address = await listen(network, echo);
@@ -113,43 +123,45 @@ for (const sharesBuffer of [true, false]) {
       }
     });
 
-    test('writeLast() keeps the order, also after a partial write', async () => {
-      const large = new Uint8Array(20_000_000).map((_byte, i) => i % 251);
-      const a = encodeUtf8('a');
-      const b = encodeUtf8('b');
-      const c = encodeUtf8('c');
-      const pending: number[] = [];
-      const answers = [
-        (stream: ByteStream) => stream.writeLast?.(a),
-        (stream: ByteStream) => {
-          stream.write(b);
-          stream.writeLast?.(c);
-        },
-        (stream: ByteStream) => {
-          stream.writeLast?.(large);
-          stream.writeLast?.(a);
-        },
-      ];
-      const address = await listen(network, (stream) => ({
-        ...echo(stream),
-        onData: () => {
-          answers.shift()?.(stream);
-          pending.push(stream.pendingBytes);
-        },
-      }));
-      const recorder = new Recorder();
-      const stream = connect(network, address, recorder);
-      for (const byteCount of [1, 3, 4 + large.length]) {
-        stream.write(a);
-        await recorder.until(() => recorder.byteCount === byteCount);
-      }
-      expect(pending.slice(0, 2)).toEqual([0, 2]);
-      expect(pending[2]).toBeGreaterThan(1);
-      expect(Buffer.compare(recorder.bytes, concatBytes([a, b, c, large, a]))).toBe(0);
-    });
+    // A stream in a thread has no such shortcut.
+    if (place === 'the event loop')
+      test('writeLast() keeps the order, also after a partial write', async () => {
+        const large = new Uint8Array(20_000_000).map((_byte, i) => i % 251);
+        const a = encodeUtf8('a');
+        const b = encodeUtf8('b');
+        const c = encodeUtf8('c');
+        const pending: number[] = [];
+        const answers = [
+          (stream: ByteStream) => stream.writeLast?.(a),
+          (stream: ByteStream) => {
+            stream.write(b);
+            stream.writeLast?.(c);
+          },
+          (stream: ByteStream) => {
+            stream.writeLast?.(large);
+            stream.writeLast?.(a);
+          },
+        ];
+        const address = await listen(network, (stream) => ({
+          ...echo(stream),
+          onData: () => {
+            answers.shift()?.(stream);
+            pending.push(stream.pendingBytes);
+          },
+        }));
+        const recorder = new Recorder();
+        const stream = connect(network, address, recorder);
+        for (const byteCount of [1, 3, 4 + large.length]) {
+          stream.write(a);
+          await recorder.until(() => recorder.byteCount === byteCount);
+        }
+        expect(pending.slice(0, 2)).toEqual([0, 2]);
+        expect(pending[2]).toBeGreaterThan(1);
+        expect(Buffer.compare(recorder.bytes, concatBytes([a, b, c, large, a]))).toBe(0);
+      });
 
     test('close() ends every stream, destroys those that hang, and accepts no new ones', async () => {
-      const owned = new TcpNetwork({ sharesBuffer });
+      const owned = open();
       const accepted = new Recorder();
       const address = await listen(owned, () => accepted);
       // A client that never closes its side.
@@ -303,7 +315,7 @@ for (const sharesBuffer of [true, false]) {
     test('streams over the limit are closed as they come', async () => {
       let refusedCount = 0;
       const onRefused = (): void => void (refusedCount += 1);
-      const small = new TcpNetwork({ sharesBuffer, maxStreams: 1, onRefused });
+      const small = open({ maxStreams: 1, onRefused });
       const server = new Recorder();
       const address = await listen(small, () => server);
       const kept = connect(small, address, new Recorder());

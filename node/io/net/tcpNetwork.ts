@@ -6,31 +6,38 @@
  *   idle connection costs no buffer. The rest of a large frame goes straight into that frame.
  * - For incoming connections Node has no public way to give a socket such a buffer. Where the other
  *   way (socketShortcuts.ts) is closed, 'data' events do the same more slowly.
+ * - With I/O threads (threads/), the sockets for bulk data are there, each in that thread's own
+ *   `TcpNetwork`.
  */
 import dns from 'node:dns';
 import net from 'node:net';
 import type { AddressInfo } from 'node:net';
 import tls from 'node:tls';
+import { NO_OWNER } from '../../../base/system/network.ts';
 import { HostAddresses } from '../../../base/net/hostAddresses.ts';
 import { SILENT } from '../../../base/system/log.ts';
 import type { Logger } from '../../../base/system/log.ts';
 import type {
   ByteStream,
+  ConnectHandlers,
   Listener,
   Network,
   StreamHandlers,
 } from '../../../base/system/network.ts';
 import { KIB } from '../../../base/units.ts';
 import { parseAddress } from '../../../base/net/address.ts';
-import { listen } from './listen.ts';
+import { type ListenAt, listen } from './listen.ts';
 import { ReadTurns } from './readTurns.ts';
 import { RealClock } from '../process/realClock.ts';
 import { resetSocket } from './resetSocket.ts';
 import { readInto } from './socketShortcuts.ts';
 import type { Reader } from './socketShortcuts.ts';
-import { TcpStream, connectionError } from './tcpStream.ts';
+import { PLAIN, TcpStream, connectionError } from './tcpStream.ts';
+import type { Arrival, ManagedStream } from './tcpStream.ts';
+import type { Dial } from './threads/messages.ts';
+import { BULK_SILENCE_MS, type Place, moveIfSilent } from './threads/placement.ts';
 import type { Certificates } from '../tls/certificates.ts';
-import type { Arrival, TlsGate } from '../tls/tlsGate.ts';
+import type { TlsGate } from '../tls/tlsGate.ts';
 
 export interface TcpNetworkOptions {
   /** Size of the shared read buffer: the largest chunk. */
@@ -45,6 +52,27 @@ export interface TcpNetworkOptions {
   readonly logger?: Logger;
   /** If false, reads with 'data' events, for tests of that path. */
   readonly sharesBuffer?: boolean;
+  /** The network closes them with itself. */
+  readonly threads?: BulkThreads | null;
+}
+
+type Accept = (stream: ByteStream) => StreamHandlers;
+/** Returns the owner of an accepted stream. */
+export type Take = (stream: ManagedStream) => StreamHandlers;
+
+/** The threads that own the sockets for bulk data (threads/ioThreads.ts). */
+export interface BulkThreads {
+  /** The caller gives the stream an owner at once. */
+  connect(dial: Dial): ManagedStream;
+  openPort(gate: TlsGate | null, take: Take): BulkPort;
+  close(): Promise<void>;
+}
+
+export interface BulkPort {
+  /** Moves an accepted socket, from which nothing has been read, to a thread. */
+  move(socket: net.Socket): void;
+  /** Ends the handshakes that are in progress. */
+  close(): void;
 }
 
 const DEFAULTS = {
@@ -54,18 +82,17 @@ const DEFAULTS = {
   onRefused: () => undefined,
   logger: SILENT,
   sharesBuffer: true,
+  threads: null,
 };
 
 /** After this time of silence, TCP checks whether the other end is still there. */
 const KEEP_ALIVE_MS = 30_000;
 /** Linux's default limit. A client that finds the queue full retries only after seconds. */
 const BACKLOG = 4096;
-/** Of a connection without a gate before it. */
-const PLAIN: Arrival = { security: null, refusal: null, first: null };
 
 /** The machine's network. */
 export class TcpNetwork implements Network {
-  readonly #streams = new Set<TcpStream>();
+  readonly #streams = new Set<ManagedStream>();
   readonly #listeners = new Set<Listener>();
   #isClosed = false;
   readonly #options: Required<TcpNetworkOptions>;
@@ -81,8 +108,32 @@ export class TcpNetwork implements Network {
   /** @param certificates - With them, by TLS. They are shown to the other side, and check it. */
   connect(
     address: string,
-    handlers: StreamHandlers & { onOpen(): void },
+    handlers: ConnectHandlers,
     certificates: Certificates | null = null,
+  ): ByteStream {
+    const { threads } = this.#options;
+    if (threads === null || handlers.isBulk !== true || this.#isClosed)
+      return this.#dial(address, handlers, certificates?.context ?? null, 0);
+    const stream = threads.connect({ address, material: certificates?.material ?? null });
+    this.#keep(stream);
+    stream.own(handlers);
+    return stream;
+  }
+
+  /** Connects from this thread, and is silent at first, so that the other side moves it too. */
+  connectForBulk(
+    address: string,
+    handlers: ConnectHandlers,
+    context: tls.SecureContext | null,
+  ): ByteStream {
+    return this.#dial(address, handlers, context, BULK_SILENCE_MS);
+  }
+
+  #dial(
+    address: string,
+    handlers: ConnectHandlers,
+    context: tls.SecureContext | null,
+    silenceMs: number,
   ): ByteStream {
     const target = parseAddress(address);
     if (this.#isClosed) return new UnusableStream(address, handlers, 'this process is stopping');
@@ -99,38 +150,57 @@ export class TcpNetwork implements Network {
       allowHalfOpen: true,
       onread: this.#reader(stream),
     };
-    const socket: net.Socket =
-      certificates === null ? net.connect(options) : connectSecurely(options, certificates);
+    const isSecureAtOnce = context !== null && silenceMs === 0;
+    const socket: net.Socket = isSecureAtOnce
+      ? connectSecurely(options, context)
+      : net.connect(options);
     stream.attach(socket);
     this.#keep(stream);
     stream.own(handlers);
-    const event = certificates === null ? 'connect' : 'secureConnect';
-    stream.openWithin(this.#options.connectTimeoutMs, event, () => {
-      handlers.onOpen();
-    });
+    const { connectTimeoutMs } = this.#options;
+    const onOpen = (): void => handlers.onOpen();
+    const secure = (by: tls.SecureContext): void => {
+      stream.attach(connectSecurely({ ...target, socket }, by), { readsByEvents: true });
+      stream.startReading();
+      stream.openWithin(connectTimeoutMs, 'secureConnect', onOpen);
+    };
+    const breakSilence = context === null ? onOpen : () => secure(context);
+    const onConnected = silenceMs === 0 ? onOpen : () => stream.wait(silenceMs, breakSilence);
+    stream.openWithin(connectTimeoutMs, isSecureAtOnce ? 'secureConnect' : 'connect', onConnected);
     return stream;
   }
 
-  async listen(
+  /** With I/O threads, they get the connections that were opened for bulk data. */
+  listen(
     host: string,
     port: number,
-    accept: (stream: ByteStream) => StreamHandlers,
+    accept: Accept,
     gate: TlsGate | null = null,
   ): Promise<Listener> {
-    let streamCount = 0;
-    const open = (socket: net.Socket, arrival: Arrival): void => {
-      const isOver = streamCount >= this.#options.maxStreams;
-      if (this.#isClosed || isOver) {
-        resetSocket(socket);
-        if (isOver) this.#options.onRefused();
-        return;
-      }
-      const stream = this.#accept(socket, accept, arrival);
-      streamCount += 1;
-      stream.onceClosed(() => {
-        streamCount -= 1;
-      });
-      if (gate !== null && arrival.security === null) stream.onceClosed(gate.countPlain());
+    return this.#listen({ host, port }, accept, gate, moveIfSilent);
+  }
+
+  /** The threads get every connection: nothing says in time which client will send much. */
+  listenForBulk(
+    host: string,
+    port: number,
+    accept: Accept,
+    gate: TlsGate | null = null,
+  ): Promise<Listener> {
+    return this.#listen({ host, port }, accept, gate, (socket, { move }) => move(socket));
+  }
+
+  async #listen(
+    at: ListenAt,
+    accept: Accept,
+    gate: TlsGate | null,
+    place: Place,
+  ): Promise<Listener> {
+    const take = this.#taker(accept, gate);
+    const keep = (socket: net.Socket, first: Uint8Array | null): void => {
+      if (gate !== null && first !== null) socket.unshift(first);
+      if (gate === null) this.adopt(socket, { ...PLAIN, first }, take);
+      else gate.admit(socket, (passed, arrival) => this.adopt(passed, arrival, take));
     };
     const server = net.createServer({
       pauseOnConnect: true,
@@ -139,39 +209,60 @@ export class TcpNetwork implements Network {
       keepAliveInitialDelay: KEEP_ALIVE_MS,
       allowHalfOpen: true,
     });
+    const bulk = this.#options.threads?.openPort(gate, take);
+    const move = (socket: net.Socket): void =>
+      server.listening ? bulk?.move(socket) : resetSocket(socket);
     server.on('connection', (socket) => {
-      if (gate === null) open(socket, PLAIN);
-      else gate.admit(socket, open);
+      if (bulk === undefined) keep(socket, null);
+      else place(socket, { move, keep });
     });
-    await listen(server, { host, port, backlog: BACKLOG });
+    await listen(server, { ...at, backlog: BACKLOG });
     server.on('error', (error) => {
       // Most likely, too many files are open. The client was closed, and the listener continues.
       this.#options.logger.log('warn', 'A connection could not be accepted', {
         reason: error.message,
       });
     });
-    const listener = listenerOf(server, gate);
+    const listener = listenerOf(server, () => {
+      gate?.close();
+      bulk?.close();
+    });
     this.#listeners.add(listener);
     server.once('close', () => this.#listeners.delete(listener));
     return listener;
   }
 
-  #accept(
-    socket: net.Socket,
-    accept: (stream: ByteStream) => StreamHandlers,
-    arrival: Arrival,
-  ): TcpStream {
+  /** Counts the streams of one listener, and finds their owners. */
+  #taker(accept: Accept, gate: TlsGate | null): Take {
+    let streamCount = 0;
+    return (stream) => {
+      const isOver = streamCount >= this.#options.maxStreams;
+      if (this.#isClosed || isOver) {
+        stream.reset();
+        if (isOver) this.#options.onRefused();
+        return NO_OWNER;
+      }
+      streamCount += 1;
+      stream.onceClosed(() => {
+        streamCount -= 1;
+      });
+      if (gate !== null && stream.security === null) stream.onceClosed(gate.countPlain());
+      this.#keep(stream);
+      return accept(stream);
+    };
+  }
+
+  /** Makes a stream of an accepted socket. */
+  adopt(socket: net.Socket, arrival: Arrival, take: Take): void {
     const address = `${socket.remoteAddress ?? '?'}:${socket.remotePort ?? 0}`;
     const stream = new TcpStream(address, this.#turns, arrival);
     const isShared =
       this.#options.sharesBuffer &&
       readInto(socket, this.#reader(stream), () => stream.nextBuffer(this.#readBuffer));
     stream.attach(socket, { readsByEvents: !isShared });
-    this.#keep(stream);
-    stream.own(accept(stream));
+    stream.own(take(stream));
     if (arrival.first !== null) stream.receive(arrival.first);
     stream.startReading();
-    return stream;
   }
 
   /**
@@ -193,9 +284,10 @@ export class TcpNetwork implements Network {
       check();
     });
     for (const stream of this.#streams) stream.reset();
+    await this.#options.threads?.close();
   }
 
-  #keep(stream: TcpStream): void {
+  #keep(stream: ManagedStream): void {
     this.#streams.add(stream);
     stream.onceClosed(() => this.#streams.delete(stream));
   }
@@ -214,7 +306,7 @@ export class TcpNetwork implements Network {
 /** The certificate must be signed by a trusted authority, and be for the host of the address. */
 function connectSecurely(
   options: tls.ConnectionOptions & { readonly host: string },
-  { context }: Certificates,
+  context: tls.SecureContext,
 ): tls.TLSSocket {
   const { host } = options;
   const name = net.isIP(host) === 0 ? { servername: host } : {};
@@ -222,14 +314,14 @@ function connectSecurely(
   return socket.setNoDelay(true).setKeepAlive(true, KEEP_ALIVE_MS);
 }
 
-function listenerOf(server: net.Server, gate: TlsGate | null): Listener {
+function listenerOf(server: net.Server, onClose: () => void): Listener {
   return {
     port: (server.address() as AddressInfo).port,
     // The port is free when close() returns. Its callback would also wait for streams, which belong
     // to their owners.
     close: () => {
       server.close();
-      gate?.close();
+      onClose();
       return Promise.resolve();
     },
   };

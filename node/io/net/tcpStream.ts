@@ -8,14 +8,16 @@
  *   the last reply (the `ERR` that says why).
  */
 import type net from 'node:net';
-import process from 'node:process';
+import { isSharedArrayBuffer } from 'node:util/types';
 import { assertDefined } from '../../../base/assert.ts';
+import { copyBytes } from '../../../base/binary/copy.ts';
 import { WalrusError } from '../../../base/errors.ts';
 import type { ByteStream, StreamHandlers, StreamSecurity } from '../../../base/system/network.ts';
 import { tlsProblem } from '../../../base/certificates/tlsProblem.ts';
 import type { TlsError } from '../../../base/certificates/tlsProblem.ts';
 import { KIB } from '../../../base/units.ts';
 import { errnoOf } from '../process/errno.ts';
+import { afterCallback } from '../process/realClock.ts';
 import type { ReadTurns } from './readTurns.ts';
 import { resetSocket } from './resetSocket.ts';
 import { SendProgress } from './sendProgress.ts';
@@ -36,12 +38,27 @@ export interface StreamStart {
   readonly refusal: WalrusError | null;
 }
 
-const PLAIN: StreamStart = { security: null, refusal: null };
+/** The same for an accepted socket. */
+export interface Arrival extends StreamStart {
+  /** What has been read from a plain connection. */
+  readonly first: Uint8Array | null;
+}
+
+export const PLAIN: StreamStart = { security: null, refusal: null };
+
+/** What a network needs of its streams, in whichever thread their sockets are. */
+export interface ManagedStream extends ByteStream {
+  /** Sets the owner, before the first event. */
+  own(handlers: StreamHandlers): void;
+  /** Registers what the network does when the stream has ended. */
+  onceClosed(callback: () => void): void;
+  reset(): void;
+}
 
 /** Where the parts of a small write are joined. The system has copied them when it returns. */
 const JOINED = new Uint8Array(GATHER_BYTES);
 
-export class TcpStream implements ByteStream {
+export class TcpStream implements ManagedStream {
   /** The streams with bytes that leave at the end of the present callback. */
   static #planned: TcpStream[] = [];
 
@@ -77,7 +94,7 @@ export class TcpStream implements ByteStream {
 
   /**
    * Connects the stream to its socket, before the owner may use it. `readsByEvents`: with 'data'
-   * events.
+   * events. A second call replaces the socket with the TLS socket around it.
    */
   attach(socket: net.Socket, options: { readsByEvents?: boolean } = {}): void {
     this.#socket = socket;
@@ -90,11 +107,10 @@ export class TcpStream implements ByteStream {
       this.#onRemoteEnd();
     });
     socket.on('close', () => {
-      this.#onClosed();
+      if (socket === this.#socket) this.#onClosed();
     });
   }
 
-  /** Sets the owner, before the first event. */
   own(handlers: StreamHandlers): void {
     this.#handlers = handlers;
   }
@@ -113,6 +129,13 @@ export class TcpStream implements ByteStream {
     });
   }
 
+  /** Calls back after a while, unless the stream is closed or ended before. */
+  wait(delayMs: number, callback: () => void): void {
+    this.#timer = setTimeout(() => {
+      if (this.#state === 'open') callback();
+    }, delayMs);
+  }
+
   /**
    * Starts to read from an accepted connection, unless the owner has already paused or closed it.
    */
@@ -126,7 +149,6 @@ export class TcpStream implements ByteStream {
     else this.#open().resume();
   }
 
-  /** Registers what the network does when the stream has ended. */
   onceClosed(callback: () => void): void {
     this.#closedCallbacks.push(callback);
   }
@@ -134,7 +156,9 @@ export class TcpStream implements ByteStream {
   /** Where the next read goes: the owner's room, which saves a copy, or else the shared buffer. */
   nextBuffer(shared: Uint8Array): Uint8Array {
     if (this.#handlers === undefined) return shared.subarray(0, FIRST_READ_BYTES);
-    const buffer = this.#handlers.receiveBuffer?.() ?? shared;
+    const own = this.#handlers.receiveBuffer?.() ?? shared;
+    // Node.js throws after a read if the next one is to go into memory that threads share.
+    const buffer = own !== shared && isSharedArrayBuffer(own.buffer) ? shared : own;
     const sizeBytes = Math.min(shared.length, this.#handlers.readBytesMax?.() ?? Infinity);
     return sizeBytes < buffer.length ? buffer.subarray(0, sizeBytes) : buffer;
   }
@@ -154,7 +178,7 @@ export class TcpStream implements ByteStream {
   }
 
   #updateReading(): void {
-    if (this.#state !== 'open') return;
+    if (this.#state === 'closed') return;
     if (this.#isPaused || this.#isYielding) this.#socket?.pause();
     else this.#socket?.resume();
   }
@@ -179,10 +203,7 @@ export class TcpStream implements ByteStream {
     if (onReleased !== undefined) (this.#onReleased ??= []).push(onReleased);
     if (this.#isFlushPlanned) return;
     this.#isFlushPlanned = true;
-    if (TcpStream.#planned.push(this) > 1) return;
-    // A tick that is requested in a microtask runs after all microtasks, so bytes that promises
-    // write are included.
-    void Promise.resolve().then(() => process.nextTick(() => TcpStream.#flushPlanned()));
+    if (TcpStream.#planned.push(this) === 1) afterCallback(() => TcpStream.#flushPlanned());
   }
 
   writeLast(bytes: Uint8Array): void {
@@ -206,7 +227,7 @@ export class TcpStream implements ByteStream {
     if (length === 0 || length > JOINED.length || this.#queuedCount > 0) return false;
     let at = 0;
     for (const part of this.#parts) {
-      JOINED.set(part, at);
+      copyBytes(JOINED, part, at);
       at += part.length;
     }
     const count = this.#direct?.write(JOINED, length) ?? 0;
@@ -264,6 +285,7 @@ export class TcpStream implements ByteStream {
     this.#state = 'ending';
     const socket = this.#open();
     socket.end();
+    this.#isPaused = false;
     socket.resume(); // reads to the end, see above
     clearTimeout(this.#timer);
     this.#linger();

@@ -3,8 +3,10 @@ import process from 'node:process';
 import v8 from 'node:v8';
 import vm from 'node:vm';
 import { BufferPool } from '../../../base/binary/bufferPool.ts';
+import { SharedRegion } from '../../../base/binary/sharedRegion.ts';
 import { MIB } from '../../../base/units.ts';
-import { lastingHeapBytes, memoryShares } from '../../config/memoryLimit.ts';
+import type { NodeSettings } from '../../config/config.ts';
+import { lastingHeapBytes, memoryShares, sharedRegionBytes } from '../../config/memoryLimit.ts';
 import { memoryLimitBytes } from './containerMemory.ts';
 
 /** The most free buffers that are kept for later batches and frames. */
@@ -23,10 +25,11 @@ export function heapBytes(): number {
 }
 
 /** One pool for all connections and segments of a node. */
-export function nodeBuffers(): BufferPool {
+export function nodeBuffers(settings: NodeSettings): BufferPool {
   const limitBytes = memoryLimitBytes();
-  if (limitBytes === Infinity) return new BufferPool({ maxFreeBytes: FREE_BYTES_MAX });
-  return new LimitedPool(limitBytes);
+  const region = settings.ioThreads === 0 ? null : new SharedRegion(sharedRegionBytes(settings));
+  if (limitBytes === Infinity) return new BufferPool({ maxFreeBytes: FREE_BYTES_MAX, region });
+  return new LimitedPool(limitBytes, region);
 }
 
 /** V8 lets dead buffers pile up beyond a small limit. All traffic passes here, so this checks. */
@@ -37,24 +40,24 @@ class LimitedPool extends BufferPool {
   /** The least that buffers have taken since the last forced collection. */
   #leastBytes = 0;
 
-  constructor(limitBytes: number) {
-    super({ maxFreeBytes: Math.min(FREE_BYTES_MAX, memoryShares(limitBytes).queueBytes) });
+  constructor(limitBytes: number, region: SharedRegion | null) {
+    super({ maxFreeBytes: Math.min(FREE_BYTES_MAX, memoryShares(limitBytes).queueBytes), region });
     this.#limitBytes = limitBytes;
     v8.setFlagsFromString('--expose-gc');
     this.#collect = vm.runInNewContext('gc') as () => void;
   }
 
-  override take(sizeBytes: number): Uint8Array<ArrayBuffer> {
+  override take(sizeBytes: number, isShared?: boolean): Uint8Array {
     this.#check();
-    return super.take(sizeBytes);
+    return super.take(sizeBytes, isShared);
   }
 
-  override takeBriefly(sizeBytes: number): Uint8Array<ArrayBuffer> {
+  override takeBriefly(sizeBytes: number): Uint8Array {
     this.#check();
     return super.takeBriefly(sizeBytes);
   }
 
-  override takeMovable(sizeBytes: number): Uint8Array<ArrayBuffer> {
+  override takeMovable(sizeBytes: number): Uint8Array {
     this.#check();
     return super.takeMovable(sizeBytes);
   }

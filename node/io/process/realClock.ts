@@ -12,6 +12,14 @@ export function cpuMs(): number {
   return (user + system) / 1000;
 }
 
+/**
+ * Calls back once the present callback and its promises are through: a tick that is requested in a
+ * microtask runs after all microtasks.
+ */
+export function afterCallback(callback: () => void): void {
+  void Promise.resolve().then(() => process.nextTick(callback));
+}
+
 /** The machine's clocks and the event loop's timers. */
 export class RealClock implements Clock {
   readonly #keepsAlive: boolean;

@@ -1,6 +1,6 @@
 /**
  * Verifies and unpacks old records in a worker thread, which starts with the first read of a
- * backlog. Buffers are moved there and back, not copied. It never touches a disk, so it cannot
+ * backlog. Buffers are shared, or moved there and back. It never touches a disk, so it cannot
  * hang.
  */
 import path from 'node:path';
@@ -9,6 +9,7 @@ import { messageOf } from '../../../base/errors.ts';
 import type { Logger } from '../../../base/system/log.ts';
 import { unpackSlices } from '../../storage/read/batchUnpacker.ts';
 import type { UnpackJob, Unpacked, Unpacker } from '../../storage/read/batchUnpacker.ts';
+import { movedWith } from './sharedCopy.ts';
 import { withoutPreloads } from './threadOptions.ts';
 
 const YOUNG_HEAP_MIB = 2;
@@ -35,8 +36,15 @@ export class UnpackerThread implements Unpacker {
   unpack(job: UnpackJob): Promise<Unpacked | null> {
     if (this.#mayStart) this.#start();
     if (!this.#isRunning) return Promise.resolve(unpackSlices(job));
-    this.#worker?.postMessage(job, [job.buffer.buffer]);
-    return new Promise((resolve) => this.#waiters.push(resolve));
+    const { buffer } = job;
+    const moved = movedWith(buffer);
+    this.#worker?.postMessage(job, moved);
+    const { promise, resolve } = Promise.withResolvers<Unpacked | null>();
+    // The region knows a shared buffer only by the view that it has given out.
+    this.#waiters.push((reply) =>
+      resolve(reply && moved.length === 0 ? { ...reply, buffer } : reply),
+    );
+    return promise;
   }
 
   async close(): Promise<void> {

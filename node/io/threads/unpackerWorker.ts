@@ -1,8 +1,11 @@
 /** The worker thread of unpackerThread.ts. */
 import { parentPort } from 'node:worker_threads';
 import { unpackSlices, type UnpackJob } from '../../storage/read/batchUnpacker.ts';
+import { installSharedCopy, movedWith } from './sharedCopy.ts';
 
 parentPort?.on('message', (job: UnpackJob) => {
-  parentPort?.postMessage(unpackSlices(job), [job.buffer.buffer]);
+  const moved = movedWith(job.buffer);
+  if (moved.length === 0) installSharedCopy();
+  parentPort?.postMessage(unpackSlices(job), moved);
 });
 parentPort?.postMessage('started');

@@ -47,6 +47,12 @@ type Material = TlsMaterial & {
   readonly clientCas: ReadonlyMap<string, readonly X509Certificate[]>;
 };
 
+/** What a TLS context is made of. Plain data, so that it can be sent to a thread. */
+export type TlsMaterialOptions = Pick<
+  tls.SecureContextOptions,
+  'cert' | 'key' | 'ca' | 'minVersion' | 'ciphers'
+>;
+
 export interface CertificatesOptions {
   readonly files: Files;
   /** Other nodes must accept the certificate, as that of a server and of a client. */
@@ -85,12 +91,12 @@ export class Certificates {
   }
 
   /** For servers. */
-  get material(): Pick<tls.SecureContextOptions, 'cert' | 'key' | 'ca' | 'minVersion' | 'ciphers'> {
+  get material(): TlsMaterialOptions {
     return optionsOf(this.#material);
   }
 
   /** For a server that trusts one of `clientCaFiles`, or with '', the CAs of the nodes. */
-  materialTrusting(clientCaFile: string): Certificates['material'] {
+  materialTrusting(clientCaFile: string): TlsMaterialOptions {
     if (clientCaFile === '') return this.material;
     return { ...this.material, ca: this.authorities(clientCaFile).map(asTrustAnchor) };
   }

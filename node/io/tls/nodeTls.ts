@@ -10,8 +10,6 @@ import { listenersOf } from '../../config/listenerSecurity.ts';
 import type { NodeParts } from '../../start/nodeParts.ts';
 import type { TcpNetwork } from '../net/tcpNetwork.ts';
 import { certificateNamer } from './certificateUser.ts';
-import { memoryPressure } from '../../config/memoryLimit.ts';
-import { processMemory } from '../process/containerMemory.ts';
 import { Certificates } from './certificates.ts';
 import { NodeHosts } from './nodeHosts.ts';
 import { PeerNetwork } from './peerNetwork.ts';
@@ -19,7 +17,7 @@ import { clientRule, peerRule } from './shownCertificate.ts';
 import { CLIENT_WAITING_COUNT_MAX, TlsGate } from './tlsGate.ts';
 import type { TlsGateOptions } from './tlsGate.ts';
 import { registerTlsMetrics, totalOf } from './tlsMetrics.ts';
-import { WriteSlices } from './writeSlices.ts';
+import { crowdLimits } from './tlsHandshakes.ts';
 
 const REFUSALS = {
   client: 'This port requires TLS: turn TLS on in the client (walrus: --tls)',
@@ -49,8 +47,7 @@ export class NodeTls {
     this.#certificates = certificates;
     const { peerTls, httpTls, tlsReservedUsers, seeds, join } = options.settings;
     this.#nodeHosts = new NodeHosts([...seeds, ...join]);
-    const memory = processMemory();
-    const slices = new WriteSlices();
+    const { slices, isMemoryShort } = crowdLimits(options.settings.ioThreads + 1);
     for (const listener of listenersOf(options.settings)) {
       const { name, tls, certificates: asked } = listener;
       const gate = this.#gate('client', tls, {
@@ -60,7 +57,7 @@ export class NodeTls {
         waitingCountMax: CLIENT_WAITING_COUNT_MAX,
         silentMsMax: SILENT_MS_MAX,
         slices,
-        isMemoryShort: () => memoryPressure(memory) !== 'Low',
+        isMemoryShort,
       });
       if (gate !== null) this.listenerGates.set(name, gate);
     }

@@ -4,7 +4,7 @@
  * node by node.
  */
 import { WalrusError } from '../../../base/errors.ts';
-import type { ByteStream, Network, StreamHandlers } from '../../../base/system/network.ts';
+import type { ByteStream, ConnectHandlers, Network } from '../../../base/system/network.ts';
 import type { TcpNetwork } from '../net/tcpNetwork.ts';
 import type { Certificates } from './certificates.ts';
 import type { TlsGate } from './tlsGate.ts';
@@ -14,8 +14,6 @@ import type { TlsGate } from './tlsGate.ts';
  * again: the node may have been restarted with it.
  */
 const PLAIN_MS = 5_000;
-
-type Handlers = StreamHandlers & { onOpen(): void };
 
 export class PeerNetwork implements Network {
   readonly #network: TcpNetwork;
@@ -42,7 +40,7 @@ export class PeerNetwork implements Network {
     this.#onDial = options.onDial;
   }
 
-  connect(address: string, handlers: Handlers): ByteStream {
+  connect(address: string, handlers: ConnectHandlers): ByteStream {
     this.#onDial?.(address);
     if (this.#isRequired) return this.#network.connect(address, handlers, this.#certificates);
     const sinceMs = performance.now() - (this.#failedAtMs.get(address) ?? -Infinity);
@@ -54,9 +52,10 @@ export class PeerNetwork implements Network {
     this.#network.listen(host, port, accept, this.#gate);
 
   /** Notices why no connection came about. */
-  #watched(address: string, handlers: Handlers): Handlers {
+  #watched(address: string, handlers: ConnectHandlers): ConnectHandlers {
     let isOpen = false;
     return {
+      isBulk: handlers.isBulk === true,
       onOpen: () => {
         isOpen = true;
         handlers.onOpen();

@@ -22,16 +22,27 @@ export type CertificateRule = (shown: ShownCertificate | null) => WalrusError | 
 
 const SERVER_PURPOSE = '1.3.6.1.5.5.7.3.1';
 
+/** What a handshake has found, as plain data. */
+export interface PresentedCertificate {
+  readonly fields: Partial<tls.PeerCertificate> & { readonly raw: Uint8Array };
+  /** OpenSSL's reason not to trust it; null if it is trusted. */
+  readonly code: string | null;
+}
+
 /** @returns null if it has shown none. */
-export function certificateOf(socket: tls.TLSSocket): ShownCertificate | null {
-  const shown = socket.getPeerCertificate() as Partial<tls.PeerCertificate> | null;
-  if (shown?.raw === undefined) return null;
+export function presentedBy(socket: tls.TLSSocket): PresentedCertificate | null {
+  const fields = socket.getPeerCertificate() as Partial<tls.PeerCertificate> | null;
+  if (fields?.raw === undefined) return null;
+  const code = socket.authorized ? null : String(socket.authorizationError);
+  return { fields: { ...fields, raw: fields.raw }, code };
+}
+
+export function certificateOf({ fields: shown, code }: PresentedCertificate): ShownCertificate {
   const name: unknown = shown.subject?.CN;
-  const code = String(socket.authorizationError);
   return {
     der: shown.raw,
     name: typeof name === 'string' ? name : null,
-    problem: socket.authorized ? null : (tlsProblem({ code }) ?? code),
+    problem: code === null ? null : (tlsProblem({ code }) ?? code),
     mayServe:
       shown.subjectaltname !== undefined && shown.ext_key_usage?.includes(SERVER_PURPOSE) !== false,
     // Node escapes the commas within a name.

@@ -1,4 +1,4 @@
-import { afterEach, describe, expect, test } from '@jest/globals';
+import { afterAll, afterEach, beforeAll, describe, expect, test } from '@jest/globals';
 import { once } from 'node:events';
 import fs from 'node:fs';
 import net from 'node:net';
@@ -12,7 +12,9 @@ import type { ByteStream, StreamHandlers } from '../../../base/system/network.ts
 import { makeCertificate, writeCertificate } from '../../../base/testing/certificates.ts';
 import type { TestCertificate } from '../../../base/testing/certificates.ts';
 import { RealClock } from '../process/realClock.ts';
-import { TcpNetwork } from '../net/tcpNetwork.ts';
+import type { TcpNetwork } from '../net/tcpNetwork.ts';
+import type { ManagedStream } from '../net/tcpStream.ts';
+import { PLACES, networkOn } from '../net/threads/testing/networks.ts';
 import { Certificates } from './certificates.ts';
 import { clientRule, peerRule } from './shownCertificate.ts';
 import { TlsGate } from './tlsGate.ts';
@@ -28,6 +30,7 @@ const former = makeCertificate({ name: 'alice', issuer: authority, validDays: -1
 const HELLO = 'hello';
 const ECHO_BYTES = 5_000_000;
 
+let network: TcpNetwork;
 const cleanups: (() => Promise<void> | void)[] = [];
 afterEach(async () => {
   for (const cleanup of cleanups.splice(0).reverse()) await cleanup();
@@ -37,6 +40,7 @@ interface Served {
   readonly port: number;
   readonly gate: TlsGate;
   readonly streams: ByteStream[];
+  readonly close: () => Promise<void>;
   /** Replaces the files. */
   readonly renew: (certificate: TestCertificate) => Promise<void>;
 }
@@ -56,7 +60,6 @@ async function serve(options: Partial<TlsGateOptions> = {}, shown = node): Promi
     slices: new WriteSlices(),
     ...options,
   });
-  const network = new TcpNetwork();
   const streams: ByteStream[] = [];
   const accept = (stream: ByteStream): StreamHandlers => {
     streams.push(stream);
@@ -70,13 +73,14 @@ async function serve(options: Partial<TlsGateOptions> = {}, shown = node): Promi
       onClose: () => undefined,
     };
   };
-  const { port } = await network.listen('127.0.0.1', 0, accept, gate);
-  cleanups.push(() => network.close(0));
+  const listener = await network.listenForBulk('127.0.0.1', 0, accept, gate);
+  const close = (): Promise<void> => listener.close();
+  cleanups.push(close);
   const renew = async (renewed: TestCertificate): Promise<void> => {
     writeCertificate(directory, renewed, authority);
     await certificates.check();
   };
-  return { port, gate, streams, renew };
+  return { port: listener.port, gate, streams, renew, close };
 }
 
 function connectTls(port: number, shown?: TestCertificate): tls.TLSSocket {
@@ -109,7 +113,10 @@ async function ask(socket: net.Socket): Promise<string> {
   return (await read(socket, HELLO.length)).toString();
 }
 
-describe('TlsGate', () => {
+describe.each(PLACES)('TlsGate, with handshakes on %s,', (place) => {
+  beforeAll(() => void (network = networkOn(place)));
+  afterAll(() => network.close(0));
+
   test.each(['with TLS', 'without TLS'])('passes every byte %s', async (kind) => {
     const { port, gate, streams } = await serve();
     const socket = kind === 'with TLS' ? connectTls(port) : connectPlain(port);
@@ -135,10 +142,10 @@ describe('TlsGate', () => {
   );
 
   test('a gate that closes resets the connections that have not passed', async () => {
-    const { port, gate } = await serve();
+    const { port, close } = await serve();
     const waiting = connectPlain(port).resume();
     await ask(connectPlain(port)); // accepted after the first
-    gate.close();
+    await close();
     await expect(once(waiting, 'end')).rejects.toMatchObject({ code: 'ECONNRESET' });
   });
 
@@ -150,6 +157,7 @@ describe('TlsGate', () => {
     streams[0]!.write(new Uint8Array(4 * ECHO_BYTES));
     streams[0]!.end();
     streams[0]!.reset!();
+    await new Promise<void>((resolve) => (streams[0] as ManagedStream).onceClosed(resolve));
     // Node.js may report a reset behind unread bytes only to a writer.
     socket.write(HELLO);
     expect(await once(socket, 'error')).toMatchObject([{ code: 'ECONNRESET' }]);
@@ -301,7 +309,7 @@ describe('TlsGate', () => {
     const socket = connectPlain(port);
     socket.write(Buffer.concat([Buffer.from([0x16, 3, 1, 0, 9, 1]), Buffer.alloc(100, 0xff)]));
     await once(socket.resume(), 'close');
-    expect(gate.failureCount).toBe(1);
     expect(await ask(connectTls(port))).toBe(HELLO);
+    expect(gate.failureCount).toBe(1);
   });
 });

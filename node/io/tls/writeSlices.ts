@@ -24,7 +24,12 @@ interface Chunk {
 type Done = (error?: Error | null) => void;
 
 export class WriteSlices {
-  #freeBytes = ALLOWANCE_BYTES;
+  #freeBytes: number;
+
+  /** @param shareCount - How many threads divide the allowance among them. */
+  constructor(shareCount = 1) {
+    this.#freeBytes = ALLOWANCE_BYTES / shareCount;
+  }
 
   /** Works below the socket's queue, so its backpressure and `end` are not affected. */
   apply(socket: Writable): void {

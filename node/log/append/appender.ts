@@ -1,4 +1,5 @@
 /** Serves Produce requests: validates their batches, and appends them in order. */
+import { copyOf } from '../../../base/binary/copy.ts';
 import { sleep } from '../../../base/system/clock.ts';
 import { WalrusError, isWalrusError } from '../../../base/errors.ts';
 import { leavesDoubt, toldAtEnd } from '../../../base/scheduling/lastingFailure.ts';
@@ -74,7 +75,7 @@ export class Appender {
       return;
     }
     // The request's buffer is only valid in this turn.
-    const held = { ...request, batches: request.batches.slice() };
+    const held = { ...request, batches: copyOf(request.batches) };
     this.#findPartition(held)
       .then(
         () => {
@@ -112,7 +113,7 @@ export class Appender {
       this.#router.knowsPartition(request);
     let { batches } = request;
     if (!isKnown()) {
-      batches = batches.slice();
+      batches = copyOf(batches);
       await this.#router.barrier();
       await this.#router.findPartition(request);
       if (!isKnown()) throw topicNotFound(request.topic);

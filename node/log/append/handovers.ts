@@ -6,6 +6,7 @@
  * A node that is not the leader may be about to learn that it is, so it has the leader flush too.
  * A leader's flush skips batches that wait for a flush themselves, so no two wait for each other.
  */
+import { copyOf } from '../../../base/binary/copy.ts';
 import { sleep } from '../../../base/system/clock.ts';
 import { isWalrusError } from '../../../base/errors.ts';
 import type { WalrusError } from '../../../base/errors.ts';
@@ -158,7 +159,7 @@ export class Handovers {
       return;
     }
     const { clock } = this.#context;
-    const batches = passage.batches.slice();
+    const batches = copyOf(passage.batches);
     const deadlineMs = clock.monotonicMs() + (passage.leaderWaitMs ?? Infinity);
     lane.gate
       .then((error) => {

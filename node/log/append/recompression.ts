@@ -3,6 +3,7 @@
  * here, its later ones wait behind them, whatever their codec. Their requests' memory budget bounds
  * how many wait.
  */
+import { copyOf } from '../../../base/binary/copy.ts';
 import { sleep } from '../../../base/system/clock.ts';
 import { WalrusError } from '../../../base/errors.ts';
 import { recompress } from '../../../protocol/compression/recompress.ts';
@@ -48,7 +49,7 @@ export class Recompression {
       return;
     }
     const topicId = this.#topicIdOf(name);
-    const work = batches.map((batch) => this.#convert(name.topic, new Uint8Array(batch), codec));
+    const work = batches.map((batch) => this.#convert(name.topic, copyOf(batch), codec));
     const tail = Promise.all([Promise.all(work), ahead])
       .then(([results]) => {
         if (this.#tails.get(keyOf(name)) === tail) this.#tails.delete(keyOf(name));

@@ -6,6 +6,7 @@
  *   loses, duplicates or reorders them.
  * - Once a batch is cut off, so are all later ones. Otherwise they would overtake its retry.
  */
+import { copyOf } from '../../../base/binary/copy.ts';
 import type { Timer } from '../../../base/system/clock.ts';
 import { WalrusError, isWalrusError } from '../../../base/errors.ts';
 import type { OrderedAppend, BatchVerdict } from '../../../protocol/peer/forwarding.ts';
@@ -94,7 +95,7 @@ export class RunReceiver {
     this.#slots.set(request.index, slot);
     this.appendReady();
     if (slot.held === null) return;
-    slot.held = { ...request, batch: request.batch.slice() };
+    slot.held = { ...request, batch: copyOf(request.batch) };
     const { clock, segments } = this.#context;
     const holdMs = Math.min(request.holdMs ?? request.timeoutMs, STALL_MS_MAX);
     slot.timer = clock.setTimer(holdMs, () => {

@@ -1,4 +1,5 @@
 /** Reads the timestamps of a partition's records in order, from whichever replica has them. */
+import { copyOf } from '../../../base/binary/copy.ts';
 import { WalrusError } from '../../../base/errors.ts';
 import { MIB } from '../../../base/units.ts';
 import type { Offset } from '../../../base/units.ts';
@@ -75,7 +76,7 @@ async function read(
   maxBytes: number,
 ): Promise<ReadResult> {
   const local = await reader.readHereAside(wanted, wanted.offset, maxBytes);
-  if (local.type === 'Batches') return { ...local.read, bytes: new Uint8Array(local.read.bytes) };
+  if (local.type === 'Batches') return { ...local.read, bytes: copyOf(local.read.bytes) };
   if (!('segment' in local) || (local.type === 'End' && router.isMine(local.segment))) {
     return { bytes: new Uint8Array(0), nextOffset: wanted.offset };
   }

@@ -14,6 +14,7 @@
  *
  * The batch's body is covered by the batch's own checksum. Little-endian, but for the batch.
  */
+import { copyBytes } from '../../../base/binary/copy.ts';
 import { crc32cOfPart } from '../../../base/binary/crc32c.ts';
 import {
   BATCH_HEADER_BYTES,
@@ -96,7 +97,7 @@ export function encodeFrame(
   view.setUint32(28, Math.floor(header.syncedPlace / 2 ** 32), true);
   view.setUint32(32, header.digestHigh, true);
   view.setUint32(36, header.digestLow, true);
-  bytes.set(batch, at + FRAME_HEADER_BYTES);
+  copyBytes(bytes, batch, at + FRAME_HEADER_BYTES);
   const end = at + FRAME_HEADER_BYTES + batch.length;
   bytes.fill(0, end, at + frameBytes(batch.length));
   view.setUint32(4, crc32cOfPart(bytes, at + 8, at + FRAME_PEEK_BYTES), true);

@@ -4,6 +4,7 @@
  * finds the same damage in under half the time. This touches only its buffer, so any thread can
  * run it.
  */
+import { moveToFront } from '../../../base/binary/copy.ts';
 import { combineCrc32c, crc32c, portableCrc32c } from '../../../base/binary/crc32c.ts';
 import { BATCH_FIELD, computeBatchCrc } from '../../../protocol/recordBatch.ts';
 import type { BlockEpoch } from '../blocks/blockHeader.ts';
@@ -103,7 +104,7 @@ export class BatchUnpacker {
       this.#fail('the checksum of the batch is wrong');
       return false;
     }
-    this.#bytes.copyWithin(this.length, at, at + batchLength);
+    moveToFront(this.#bytes, this.length, at, at + batchLength);
     this.length += batchLength;
     this.nextOffset = baseOffset + span;
     this.isDone = this.nextOffset >= this.#limit;
@@ -118,14 +119,14 @@ export class BatchUnpacker {
 
 /** Consecutive slices of a log, which fill a buffer from its start without gaps. */
 export interface UnpackJob extends Offsets {
-  readonly buffer: Uint8Array<ArrayBuffer>;
+  readonly buffer: Uint8Array;
   readonly slices: readonly Slice[];
 }
 
 /** The verified batches at the start of a buffer. */
 export interface Unpacked {
   /** The memory of the job's buffer, whose own view may be detached. */
-  readonly buffer: Uint8Array<ArrayBuffer>;
+  readonly buffer: Uint8Array;
   /** 0 if there are none. That proves no damage: the blocks may have been reused. */
   readonly length: number;
   readonly nextOffset: number;

@@ -25,13 +25,13 @@ function settle(): Promise<void> {
 class CountingPool extends BufferPool {
   lentBytes = 0;
 
-  override takeMovable(sizeBytes: number): Uint8Array<ArrayBuffer> {
+  override takeMovable(sizeBytes: number): Uint8Array {
     const buffer = super.takeMovable(sizeBytes);
     this.lentBytes += buffer.length;
     return buffer;
   }
 
-  override giveMovable(buffer: Uint8Array<ArrayBuffer>): void {
+  override giveMovable(buffer: Uint8Array): void {
     this.lentBytes -= buffer.length;
     super.giveMovable(buffer);
   }

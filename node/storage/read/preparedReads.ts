@@ -9,6 +9,7 @@
  * - This reports no damage, and tries a place only once. After a failure, or if the response was
  *   discarded, the ordinary read decides (replicaReader.ts). So does one that finds no space here.
  */
+import { copyBytes } from '../../../base/binary/copy.ts';
 import { assert, assertDefined } from '../../../base/assert.ts';
 import type { BufferPool } from '../../../base/binary/bufferPool.ts';
 import type { ResponseBuffers } from '../../../base/binary/responseBuffers.ts';
@@ -65,7 +66,7 @@ export interface WantedRead {
 
 /** Verified batches that wait for their reader. */
 export interface ReadyBatches {
-  readonly buffer: Uint8Array<ArrayBuffer>;
+  readonly buffer: Uint8Array;
   /** The part of it that has not been taken. */
   bytes: Uint8Array;
   readonly nextOffset: number;
@@ -151,7 +152,7 @@ export class PreparedReads {
     if (isHandedOver) wanted.buffers.adopt(ready.buffer);
     else {
       const copy = wanted.buffers.take(length).subarray(0, length);
-      copy.set(bytes);
+      copyBytes(copy, bytes);
       bytes = copy;
     }
     this.skip(read.log, read.from);
@@ -208,7 +209,7 @@ export class PreparedReads {
   }
 
   /** @param buffer - Goes back to its pool. */
-  #remove(read: PreparedRead, buffer: Uint8Array<ArrayBuffer> | null): void {
+  #remove(read: PreparedRead, buffer: Uint8Array | null): void {
     const at = this.#reads.indexOf(read);
     assert(at >= 0, 'A prepared read ends once');
     this.#reads.splice(at, 1);

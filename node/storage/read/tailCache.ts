@@ -2,6 +2,7 @@
  * Serves readers at the tail from the runs in which batches were staged, so that they cost no read
  * and no second checksum. A log that is being read keeps its last runs after they are written.
  */
+import { copyBytes } from '../../../base/binary/copy.ts';
 import type { BufferSource } from '../../../base/binary/bufferPool.ts';
 import { MIB, type Offset } from '../../../base/units.ts';
 import { batchSizeOf, nextOffsetOf } from '../../../protocol/recordBatch.ts';
@@ -73,7 +74,7 @@ export function readRuns(
   const bytes = buffers.take(sizeBytes).subarray(0, sizeBytes);
   let at = 0;
   for (const batch of batches) {
-    bytes.set(batch, at);
+    copyBytes(bytes, batch, at);
     at += batch.length;
   }
   return { bytes, nextOffset };

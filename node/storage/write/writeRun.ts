@@ -2,6 +2,8 @@
  * Contiguous bytes of one replica that are accepted but not in their block yet. Buffers come from a
  * pool.
  */
+import { copyBytes } from '../../../base/binary/copy.ts';
+import type { SharedRegion } from '../../../base/binary/sharedRegion.ts';
 import { KIB, MIB } from '../../../base/units.ts';
 import { BLOCK_SPAN } from '../geometry.ts';
 
@@ -21,18 +23,30 @@ const BUFFER_CLASS_BYTES = [
  */
 const POOL_BYTES_MAX = 48 * MIB;
 
+/** Smaller runs usually wait behind the journal, and would cut the shared region into pieces. */
+const SHARED_RUN_BYTES_MIN = 16 * KIB;
+
 const NO_BYTES = new Uint8Array(0);
 
 /** Free staging buffers by size. */
 export class RunPool {
   readonly #free: Uint8Array[][] = BUFFER_CLASS_BYTES.map(() => []);
+  readonly #region: SharedRegion | null;
   #freeBytes = 0;
+
+  /** @param region - The disk's thread writes from its buffers without a copy. */
+  constructor(region: SharedRegion | null = null) {
+    this.#region = region;
+  }
 
   /**
    * A buffer of at least `sizeBytes` with arbitrary content. One for a larger batch is not kept.
    */
   take(sizeBytes: number): Uint8Array {
     const bufferClass = BUFFER_CLASS_BYTES.findIndex((size) => size >= sizeBytes);
+    const classBytes = BUFFER_CLASS_BYTES[bufferClass] ?? 0;
+    const shared = classBytes < SHARED_RUN_BYTES_MIN ? null : this.#region?.take(classBytes);
+    if (shared) return shared;
     const buffer = this.#free[bufferClass]?.pop();
     this.#freeBytes -= buffer?.length ?? 0;
     if (buffer) return buffer;
@@ -42,6 +56,7 @@ export class RunPool {
   }
 
   give(buffer: Uint8Array): void {
+    if (this.#region?.give(buffer) === true) return;
     const free = this.#free[BUFFER_CLASS_BYTES.indexOf(buffer.length)];
     if (!free || this.#freeBytes + buffer.length > POOL_BYTES_MAX) return;
     free.push(buffer);
@@ -90,7 +105,7 @@ export class WriteRun {
     const at = this.length;
     if (at + count > this.buffer.length) {
       const larger = this.#pool.take(at + count);
-      larger.set(this.buffer.subarray(0, at));
+      copyBytes(larger, this.buffer.subarray(0, at));
       this.#pool.give(this.buffer);
       this.buffer = larger;
     }

@@ -35,6 +35,7 @@ const OTHER_SETTINGS: readonly SettingName[] = [
   'compactionInterval',
   'compactionBytesPerSecond',
   'compactionMemoryBytes',
+  'ioThreads',
 ];
 
 /** Adds the fields that need no schema of their own. */
