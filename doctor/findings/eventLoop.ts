@@ -55,10 +55,12 @@ function remedyFor(own: EventLoopStatus, all: readonly EventLoopStatus[]): Remed
       'Its core is the limit, but most nodes are not busy: spread the clients and partitions over all nodes';
     return { why, command: 'walrus cluster clients' };
   }
-  return {
-    why: 'A node uses one core, however idle its host is: add nodes, several per host (on Kubernetes, spec.replicas and spec.placement.nodesPerHost), or send larger batches',
-    command: 'walrus node list',
-  };
+  const count = own.nodesPerHost;
+  const why =
+    count === undefined
+      ? 'Its core is the limit: add hosts, or send larger batches'
+      : `Its core is the limit, while others on its host are idle: run ${count} nodes per host (on Kubernetes, set spec.placement.nodesPerHost to ${count}, and spec.replicas to ${count} times the number of hosts), or send larger batches`;
+  return { why, command: 'walrus node list' };
 }
 
 function quotaAdvice({ heaviestUser }: EventLoopStatus): string {

@@ -11,18 +11,23 @@ interface Phase {
   readonly cpu?: number;
   readonly wait?: number;
   readonly hot?: string;
+  /** Of the host. */
+  readonly idleCores?: number;
+  readonly nodes?: number;
 }
 
 function after(phases: readonly Phase[]): EventLoopStatus | null {
   const load = new EventLoopLoad();
-  const totals = { nowMs: 0, busyMs: 0, cpuMs: 0, cpuWaitMs: 0 };
-  for (const { seconds = 120, busy, cpu = busy, wait = 0, hot = null } of phases) {
+  const totals = { nowMs: 0, busyMs: 0, cpuMs: 0, cpuWaitMs: 0, hostIdleMs: 0 };
+  for (const { seconds = 120, busy, cpu = busy, wait = 0, hot = null, ...host } of phases) {
     for (let ms = 0; ms < seconds * 1000; ms += SAMPLE_MS) {
       totals.nowMs += SAMPLE_MS;
       totals.busyMs += busy * SAMPLE_MS;
       totals.cpuMs += cpu * SAMPLE_MS;
       totals.cpuWaitMs += wait * SAMPLE_MS;
-      load.add({ ...totals, hotPartition: hot });
+      totals.hostIdleMs += (host.idleCores ?? 0) * SAMPLE_MS;
+      const hostNodeCount = host.nodes ?? 1;
+      load.add({ ...totals, processCpuMs: 3 * totals.cpuMs, hostNodeCount, hotPartition: hot });
     }
   }
   return load.status;
@@ -44,7 +49,9 @@ test.each<[string, Phase[]]>([
 });
 
 test.each<[Phase, string]>([
-  [{ busy: 0.95, cpu: 0.9 }, 'nodesPerHost'],
+  [{ busy: 0.95, cpu: 0.9, idleCores: 60 }, 'nodesPerHost to 2,'],
+  [{ busy: 1, idleCores: 7, nodes: 4 }, 'nodesPerHost to 6,'],
+  [{ busy: 1, idleCores: 2.5 }, 'add hosts'],
   [{ busy: 1, hot: 'orders/3' }, 'orders/3 is hot'],
   [{ busy: 1, cpu: 0.5, wait: 0.45, hot: 'orders/3' }, 'CPU limit'],
   [{ busy: 1, cpu: 0.2, wait: 0.1 }, 'slow disk'],

@@ -11,6 +11,9 @@ const SATURATED_MIN = 0.9;
 /** A thread that runs for less of its busy time would gain much from running all of it. */
 const RUNNING_SHARE_MIN = 0.75;
 
+/** With its disk threads and garbage collection, a busy node needs at least as many cores. */
+const NODE_CORES_MIN = 2;
+
 /** The times of the loop's thread are totals since its start. */
 export interface LoopSample {
   readonly nowMs: number;
@@ -18,9 +21,17 @@ export interface LoopSample {
   readonly cpuMs: number;
   /** Runnable, but not running; 0 if the system does not report that. */
   readonly cpuWaitMs: number;
+  /** Of all threads of the process. */
+  readonly processCpuMs: number;
+  /** Of all cores of the host together. */
+  readonly hostIdleMs: number;
+  /** How many nodes of the cluster run on this host now. */
+  readonly hostNodeCount: number;
   /** Since the previous sample. */
   readonly hotPartition: string | null;
 }
+
+type Time = Extract<keyof LoopSample, `${string}Ms`>;
 
 export class EventLoopLoad {
   /** The oldest one only marks the start of the window. */
@@ -43,11 +54,16 @@ export class EventLoopLoad {
     const [first, ...window] = this.#samples;
     const last = window[WINDOW_SAMPLES - 1];
     if (first === undefined || last === undefined) return null;
-    const shareOf = (time: 'busyMs' | 'cpuMs' | 'cpuWaitMs'): number =>
-      Math.min(1, (last[time] - first[time]) / (last.nowMs - first.nowMs));
+    const coresOf = (time: Time): number => (last[time] - first[time]) / (last.nowMs - first.nowMs);
+    const shareOf = (time: Time): number => Math.min(1, coresOf(time));
     const hotPartition = majorityOf(window.map((sample) => sample.hotPartition));
     const load = { utilization: shareOf('busyMs'), cpuShare: shareOf('cpuMs'), hotPartition };
-    return { ...load, saturation: saturationOf(load, shareOf('cpuWaitMs')) };
+    const saturation = saturationOf(load, shareOf('cpuWaitMs'));
+    const nodeCores = Math.max(NODE_CORES_MIN, coresOf('processCpuMs'));
+    // The load that waits is unknown, so the advice is at most to double.
+    const addedCount = Math.min(last.hostNodeCount, Math.floor(coresOf('hostIdleMs') / nodeCores));
+    if (saturation !== 'Core' || addedCount < 1) return { ...load, saturation };
+    return { ...load, saturation, nodesPerHost: last.hostNodeCount + addedCount };
   }
 }
 

@@ -177,6 +177,10 @@ export const CONDITION_REASONS = {
     Refused:
       'The API server or an admission webhook rejected the change of a volume or a claim. The operator retries; other changes continue.',
   },
+  Saturated: {
+    IdleCores:
+      'The event loops of most nodes use a whole core each, while other cores of their hosts are idle. The message has the value for spec.placement.nodesPerHost. The condition is absent otherwise.',
+  },
   PortsClosed: {
     AllClosed:
       'Every pod requires a certificate of its peers, the token for its admin API, and an ACL for each client request.',

@@ -21,6 +21,7 @@ import {
 import { certificatesValid } from './security/certificateStatus.ts';
 import { portsClosed } from './security/openPorts.ts';
 import { isRoutine } from './routine.ts';
+import { saturated } from './saturation.ts';
 import { isRejoining } from './volumes/rejoining.ts';
 import { awaited, hasLeft, isRevisionKnown } from './situation.ts';
 import type { Situation } from './situation.ts';
@@ -64,6 +65,7 @@ export function conditionsOf(
     UpgradeBlocked: found(findings, 'UpgradeBlocked', 'True') ?? ['False', 'NotBlocked', ''],
     ConfigurationValid: found(findings, 'ConfigurationValid', 'False') ?? ['True', 'Valid', ''],
     VolumesRetained: situation.observed.volumeRetention ?? null,
+    Saturated: saturated([...situation.observed.admin.nodes.values()]),
     PortsClosed: portsClosed(situation.observed),
     CertificatesValid: certificatesValid(situation.observed),
     GrantsEnforced: grantsEnforced(situation.observed),

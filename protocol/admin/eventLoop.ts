@@ -34,6 +34,8 @@ export interface EventLoopStatus {
   readonly saturation: SaturationCause | null;
   /** `topic/partition`, if one had most of the node's client traffic. */
   readonly hotPartition: string | null;
+  /** While its core is the limit, and its host has idle cores for more nodes: how many to run. */
+  readonly nodesPerHost?: number | undefined;
   /** Only while it is saturated. */
   readonly heaviestUser?: HeaviestUser | undefined;
 }

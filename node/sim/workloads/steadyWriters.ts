@@ -61,7 +61,8 @@ export class SteadyWriters {
     for (let nowMs = 0, busyMs = 0; ; nowMs += SAMPLE_MS) {
       const { parts } = machine;
       if (parts !== null) busyMs += this.#measureUtilization(parts) * SAMPLE_MS;
-      parts?.load.eventLoop.add({ nowMs, busyMs, cpuMs: busyMs, cpuWaitMs: 0, hotPartition: null });
+      const times = { nowMs, busyMs, cpuMs: busyMs, processCpuMs: busyMs, cpuWaitMs: 0 };
+      parts?.load.eventLoop.add({ ...times, hostIdleMs: 0, hostNodeCount: 1, hotPartition: null });
       await this.#actors.idle(SAMPLE_MS);
     }
   }
