@@ -49,3 +49,43 @@ export async function withOwnCore<Result>(
     for (const child of children) pin(child, all);
   }
 }
+
+const CPU_GROUPS = '/sys/fs/cgroup/cpu';
+const PERIOD_US = 16_000;
+const SHARE_OF_CORE = 1 / 8;
+/** A runtime's compilers and collectors. They serve no request, and pause the threads that do. */
+const RUNTIME_THREAD = /Compiler|^GC Thread|^G1 |^VM |V8Worker/;
+
+/**
+ * Runs work while each thread of some processes has an eighth of a core. The busiest thread is then
+ * the limit, as on a host with many cores. Needs root, and the CPU controller of cgroup v1.
+ */
+export async function withSlowThreads<Result>(
+  pids: readonly number[],
+  work: () => Promise<Result>,
+): Promise<Result> {
+  using groups = new DisposableStack();
+  for (const folder of pids.flatMap((pid) => fs.globSync(`/proc/${pid}/task/*`))) {
+    try {
+      if (!RUNTIME_THREAD.test(fs.readFileSync(`${folder}/comm`, 'utf8')))
+        limitThread(path.basename(folder), groups);
+    } catch (error) {
+      if (fs.existsSync(folder)) throw error; // otherwise, the thread has just ended
+    }
+  }
+  return await work();
+}
+
+function limitThread(id: string, groups: DisposableStack): void {
+  const group = path.join(CPU_GROUPS, `walrus-bench-${id}`);
+  fs.mkdirSync(group);
+  groups.defer(() => {
+    // A thread that was started meanwhile is in the group of its parent.
+    for (const each of fs.readFileSync(`${group}/tasks`, 'utf8').match(/\d+/g) ?? [])
+      fs.writeFileSync(`${CPU_GROUPS}/tasks`, each);
+    fs.rmdirSync(group);
+  });
+  fs.writeFileSync(`${group}/cpu.cfs_period_us`, String(PERIOD_US));
+  fs.writeFileSync(`${group}/cpu.cfs_quota_us`, String(SHARE_OF_CORE * PERIOD_US));
+  fs.writeFileSync(`${group}/tasks`, id);
+}

@@ -9,7 +9,14 @@ import { compareRows } from './comparisons.ts';
 import type { Results } from './results.ts';
 import { joinPasses } from './rows.ts';
 import { sizingTable } from './sizing.ts';
-import { comparisonTable, detailTable, failoverTable, problemsOf, warmUpTable } from './tables.ts';
+import {
+  cappedTable,
+  comparisonTable,
+  detailTable,
+  failoverTable,
+  problemsOf,
+  warmUpTable,
+} from './tables.ts';
 
 const PAGE = 'docs/benchmarks.md';
 const CHART = 'images/headline.svg';
@@ -54,5 +61,14 @@ export function writeSizing(root: string, results: Results): void {
     headingOf(results),
     ...problemsOf(results.passes),
     sizingTable(joinPasses(results.passes)),
+  ]);
+}
+
+/** The same for `--capped`. */
+export function writeCapped(root: string, results: Results): void {
+  rewriteMarked(path.join(root, PAGE), 'capped', [
+    headingOf(results),
+    ...problemsOf(results.passes),
+    cappedTable(joinPasses(results.passes)),
   ]);
 }

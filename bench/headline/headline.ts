@@ -5,7 +5,7 @@ import process from 'node:process';
 import { messageOf } from '../../base/errors.ts';
 import { javaWithKafka } from '../kafkaDriver.ts';
 import { stopAll } from '../processes.ts';
-import { headingOf, writeHeadline, writeSizing } from './documents.ts';
+import { headingOf, writeCapped, writeHeadline, writeSizing } from './documents.ts';
 import { SideRun } from './measure.ts';
 import { USAGE, parseHeadlineOptions } from './options.ts';
 import type { HeadlineOptions } from './options.ts';
@@ -15,12 +15,20 @@ import { joinPasses } from './rows.ts';
 import { ROOT, startKafka, startWalrus, versionOf } from './sides.ts';
 import type { Side } from './sides.ts';
 import { sizingTable } from './sizing.ts';
-import { detailTable, problemsOf, scalingTable, targetTable, warmUpTable } from './tables.ts';
+import {
+  cappedTable,
+  detailTable,
+  problemsOf,
+  scalingTable,
+  targetTable,
+  warmUpTable,
+} from './tables.ts';
 
 const REPORTS = {
   headline: { summarize: targetTable, write: writeHeadline },
   scaling: { summarize: scalingTable, write: null },
   sizing: { summarize: sizingTable, write: writeSizing },
+  capped: { summarize: cappedTable, write: writeCapped },
 };
 
 type Start = (directory: string) => Promise<Side>;

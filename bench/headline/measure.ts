@@ -4,7 +4,7 @@ import process from 'node:process';
 import { setTimeout as delay } from 'node:timers/promises';
 import { messageOf } from '../../base/errors.ts';
 import { KafkaDriver, javaWithKafka } from '../kafkaDriver.ts';
-import { dropArenasFromCache, withOwnCore } from '../machine.ts';
+import { dropArenasFromCache, withOwnCore, withSlowThreads } from '../machine.ts';
 import { processorMs, threadMs, writtenBytes } from '../processes.ts';
 import { shortNumber, spreadOf } from '../stats.ts';
 import { hasLevelledOff } from './levelRates.ts';
@@ -132,6 +132,7 @@ export class SideRun {
     await this.#round(row, LEAD_IN_SECONDS);
     const { pids } = this.#side;
     const rounds = (): Promise<Figures> => this.#profiled(row, pids, () => this.#rounds(row));
+    if (row.isCapped === true) return await withSlowThreads(pids, rounds);
     return await (row.isOfOneNode === true ? withOwnCore(pids.at(-1) ?? 0, rounds) : rounds());
   }
 

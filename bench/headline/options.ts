@@ -12,14 +12,18 @@ export interface Setup {
   readonly hasTls: boolean;
 }
 
-/** What `--scaling` and `--sizing` stand for. */
+/** What `--scaling`, `--sizing` and `--capped` stand for. */
 const SCALING = { setups: '3,6,9,12,3-tls', only: 'commit-1,read-100,write-100,fixed-100' };
 const SIZING = { setups: '3,6,12,3-tls', only: 'node-fixed,node-read' };
-const PRESETS = { headline: {}, scaling: SCALING, sizing: SIZING };
+const CAPPED = { setups: '3,3-tls', only: 'commit-1,capped' };
+const PRESETS = { headline: {}, scaling: SCALING, sizing: SIZING, capped: CAPPED };
+/** What a node has by default on a host with four cores. */
+const CAPPED_ARGS = ['--io-threads=2'];
 const NODE_COUNT_MAX = 24;
 const MEASURING_OPTIONS = [
   'scaling',
   'sizing',
+  'capped',
   'only',
   'setups',
   'no-kafka',
@@ -61,6 +65,8 @@ export const USAGE = `npm run bench -- --headline [options]: Kafka's Java client
                      --setups ${SCALING.setups} --only ${SCALING.only}
   --sizing           the sizing table, from one pass of
                      --setups ${SIZING.setups} --only ${SIZING.only} --no-kafka
+  --capped           an eighth of a core for each thread, as root with cgroup v1: one pass of
+                     --setups ${CAPPED.setups} --only ${CAPPED.only} --node-arg=${CAPPED_ARGS.join()}
   --no-kafka         leaves Kafka out
   --side DIR         adds the checkout in DIR as a side; repeatable
   --node-arg=ARG     an argument for the nodes of this checkout; repeatable
@@ -85,6 +91,7 @@ export function parseHeadlineOptions(argv: readonly string[]): HeadlineOptions {
       only: { type: 'string' },
       scaling: { type: 'boolean', default: false },
       sizing: { type: 'boolean', default: false },
+      capped: { type: 'boolean', default: false },
       setups: { type: 'string' },
       'no-kafka': { type: 'boolean' },
       side: { type: 'string', multiple: true, default: [] },
@@ -103,18 +110,19 @@ export function parseHeadlineOptions(argv: readonly string[]): HeadlineOptions {
     parseAmount(name, values[name]);
   if (values.step && values.results === undefined) throw new Error('--step needs --results');
   const unusual = ['only', 'setups', 'no-kafka', 'node-arg', 'profile', 'no-write'] as const;
-  const mode = (['sizing', 'scaling'] as const).find((name) => values[name]) ?? 'headline';
+  const mode =
+    (['sizing', 'scaling', 'capped'] as const).find((name) => values[name]) ?? 'headline';
   const { only, setups = '3' } = { ...PRESETS[mode], ...values };
   return {
     mode,
     setups: setups.split(',').map(parseSetup),
     rows:
       only === undefined
-        ? ROWS.filter((row) => row.isOfOneNode !== true)
+        ? ROWS.filter((row) => row.isOfOneNode !== true && row.isCapped !== true)
         : rowsNamed(only.split(',')),
     hasKafka: values['no-kafka'] === undefined && mode !== 'sizing',
     sides: values.side.map((side) => path.resolve(side)),
-    nodeArgs: values['node-arg'] ?? [],
+    nodeArgs: values['node-arg'] ?? (mode === 'capped' ? CAPPED_ARGS : []),
     seconds: number('seconds'),
     rounds: number('rounds'),
     warmUpSeconds: number('warm-up'),

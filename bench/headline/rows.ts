@@ -26,6 +26,8 @@ export interface Row {
    * each node, only those that this node holds get load, and it has a core to itself.
    */
   readonly isOfOneNode?: boolean;
+  /** Each thread of the servers has an eighth of a core. */
+  readonly isCapped?: boolean;
 }
 
 /** One row on one side. */
@@ -109,6 +111,12 @@ export const ROWS: readonly Row[] = [
     amount: 30,
     isNew: true,
     reusesSpace: true,
+  },
+  {
+    ...rowOf('write', 100, 'write, 100 partitions, an eighth of a core for each thread'),
+    name: 'capped-100',
+    isNew: true,
+    isCapped: true,
   },
   {
     ...ofOneNode('fixed', 'write, one node of a loaded cluster, batches of 30 records'),

@@ -72,6 +72,21 @@ export function scalingTable(sides: Sides): string {
   );
 }
 
+/** What each side carries if its busiest thread is the limit, and what a lone request costs. */
+export function cappedTable(sides: Sides): string {
+  const cell = (figure: number | undefined): string =>
+    figure === undefined ? 'failed' : fullNumber(figure);
+  const medianOf = (figures?: Figures): number | undefined =>
+    figures && spreadOf(figures.values).median;
+  return table(
+    ['Side', 'Capped, records/s', 'Busiest thread, µs', 'All threads, µs', 'Lone commits/s'],
+    sides.map(({ name, rows: { 'capped-100': capped, 'commit-1': commit } }) => [
+      name,
+      ...[medianOf(capped), capped?.threadMicros, capped?.cpuMicros, medianOf(commit)].map(cell),
+    ]),
+  );
+}
+
 /** Each of this checkout's clusters fails over once. */
 export function failoverTable([ours]: Sides): string {
   const rows = ROWS.filter(({ load }) => load === 'failover').map(({ name, partitions }) => {
