@@ -273,6 +273,14 @@ spec:
                     preallocate:
                       description: Tunes only Kafka's log files. It must be true or false.
                       x-kubernetes-preserve-unknown-fields: true
+                    queue.holds:
+                      type: string
+                      enum:
+                        - none
+                        - partitions
+                        - all
+                      description: With `partitions`, the topic gets no more of them while it has an ordered or scheduled queue. With `all`,
+                        retention also keeps the unfinished jobs of every queue. Kafka has no such config.
                     remote.copy.lag.bytes:
                       description: A segment is uploaded as soon as it is sealed, because backups need it. It must be an integer from -1 (64
                         bits).
@@ -461,6 +469,10 @@ spec:
                       type: string
                       description: Present if the topic or the cluster sets it.
                     preallocate:
+                      maxLength: 4096
+                      type: string
+                      description: Present if the topic or the cluster sets it.
+                    queue.holds:
                       maxLength: 4096
                       type: string
                       description: Present if the topic or the cluster sets it.

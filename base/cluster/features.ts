@@ -29,6 +29,10 @@ export const FEATURES = {
   passwordOrigins: 11,
   /** A queue stores which of its waiting jobs were abandoned twice. */
   suspectJobs: 11,
+  /** Only a record with a time, or a tombstone, replaces a scheduled job. */
+  timedReplacement: 11,
+  /** The topic config `queue.holds`, instead of a queue's mode, holds retention and partitions. */
+  queueHolds: 11,
 } as const;
 
 export type Feature = keyof typeof FEATURES;

@@ -21,6 +21,10 @@ export interface TopicConfig {
 
 const NO_LIMIT = String(LONG_MAX);
 
+/** What a topic can let its queues hold. Each includes those before it. */
+export const QUEUE_HOLDS = ['none', 'partitions', 'all'] as const;
+export type QueueHolds = (typeof QUEUE_HOLDS)[number];
+
 /** The configs that change what Walrus does. */
 export const HONOURED_CONFIGS = {
   'backup.enable': {
@@ -112,6 +116,12 @@ export const HONOURED_CONFIGS = {
     default: '1',
     broker: 'min.insync.replicas',
     help: '`acks=all` always waits for a majority of the replicas. With a higher value, it waits for that many.',
+  },
+  'queue.holds': {
+    type: word(...QUEUE_HOLDS),
+    default: 'none',
+    help: 'With `partitions`, the topic gets no more of them while it has an ordered or scheduled queue. With `all`, retention also keeps the unfinished jobs of every queue. Kafka has no such config.',
+    isExtension: true,
   },
   'remote.log.copy.disable': {
     type: BOOLEAN,

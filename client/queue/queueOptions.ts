@@ -37,7 +37,7 @@ export interface QueueOptions<Value = Buffer, Key = Buffer>
   readonly jobTimeoutMs?: number;
   /**
    * Sets the group's mode. `ordered` runs each key's jobs one at a time and in order. `scheduled`
-   * runs each job at its `runAtMs`, unless a later record with its key replaces it.
+   * runs each job at its `runAtMs`, unless a later one with its key and a time replaces it.
    */
   readonly mode?: QueueMode;
   /**

@@ -27,7 +27,12 @@ const CAUSES = {
   Retention: {
     severity: 'notice',
     what: 'keeps records beyond their retention in',
-    why: 'Retention deletes nothing from its oldest unfinished job on, and a new leader reads all of that before it delivers: give jobs that wait for long their own topic',
+    why: 'Retention deletes nothing from its oldest unfinished job on: run its workers, delete it if it is unused, or give jobs that wait for long their own topic',
+  },
+  Unprotected: {
+    severity: 'warning',
+    what: 'is not protected by its topic in',
+    why: 'More partitions would move its keys, and retention can delete its unfinished jobs: the owner of the topic can prevent that with the config queue.holds=partitions for an ordered queue, or queue.holds=all for a scheduled one',
   },
   Failures: {
     severity: 'notice',

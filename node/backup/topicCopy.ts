@@ -10,7 +10,7 @@ import { allInOrder, inOrder } from '../../base/scheduling/inOrder.ts';
 import { DEFAULT_OFFSET_GAP } from '../../base/cluster/offsetGap.ts';
 import { KIB } from '../../base/units.ts';
 import type { Propose } from '../metadata/types.ts';
-import { JOB_SLICE } from '../state/codec/shareFields.ts';
+import { SCHEDULE_SLICE } from '../state/codec/shareFields.ts';
 import { STAGED_PARTITION } from '../state/tiering/fields.ts';
 import type { RestorePlan } from '../state/tiering/fields.ts';
 import { remoteBytesOf } from '../state/tiering/remoteLog.ts';
@@ -58,8 +58,10 @@ export class TopicCopy {
     const { restore } = this.#source;
     await this.#stagePartitions(propose);
     let first = restore.queues.length;
-    for (const queues of inCommands(queuesOf(this.#source, restore).slice(first), JOB_SLICE)) {
-      await propose({ type: 'StageJobs', topicId: restore.topicId, first, queues });
+    const slices = queuesOf(this.#source, restore).slice(first);
+    const type = slices[0]?.untimedReplaceTo === undefined ? 'StageJobs' : 'StageSchedules';
+    for (const queues of inCommands(slices, SCHEDULE_SLICE)) {
+      await propose({ type, topicId: restore.topicId, first, queues });
       first += queues.length;
     }
   }

@@ -1,4 +1,5 @@
 /** What a backup has of the groups and queues of one topic. */
+import { supports } from '../../base/cluster/features.ts';
 import { offset } from '../../base/units.ts';
 import type { OffsetRange } from '../state/offsetRanges.ts';
 import { FAILED_LABEL, failedRangesIn, keptIn, startOffsetOf } from '../state/shares.ts';
@@ -39,7 +40,10 @@ export function queuesOf(found: BackedUpTopic, { withGroups, plan }: TopicRestor
   if (!withGroups || plan === null) return [];
   return [...Map.groupBy(sharesOf(found), ({ group }) => group)].flatMap(([group, shares]) => {
     const configs = found.point.state.groupConfigs.get(group)?.entries ?? [];
-    return shares.flatMap(slicesOf).map((slice, at) => (at === 0 ? { ...slice, configs } : slice));
+    const isCurrent = supports(found.point.state, 'timedReplacement');
+    return shares
+      .flatMap((share) => slicesOf(share, isCurrent))
+      .map((slice, at) => (at === 0 ? { ...slice, configs } : slice));
   });
 }
 
@@ -47,11 +51,14 @@ function sharesOf({ point, topic }: BackedUpTopic): ShareProgress[] {
   return point.state.shares.all().filter((each) => each.topic === topic.name);
 }
 
-function slicesOf(share: ShareProgress): QueueSlice[] {
+/** @param isCurrent - Whether the backup is from feature level 11 or later. */
+function slicesOf(share: ShareProgress, isCurrent: boolean): QueueSlice[] {
   const { group, partition, nextOffset, failures } = share;
   const forgottenCount = Math.max(0, (failures?.count ?? 0) - keptIn(share).length);
   const ranges = [...share.pending.flat().map(unlocked), ...failedRangesIn(share).map(asDead)];
-  const waiting = share.waiting && { ...share.waiting, fromOffset: startOffsetOf(share) };
+  const jobs = isCurrent
+    ? { waiting: share.waiting, untimedReplaceTo: share.untimedReplaceTo ?? 0 }
+    : { waiting: share.waiting && { ...share.waiting, fromOffset: startOffsetOf(share) } };
   const length = Math.ceil(Math.max(1, ranges.length, keptIn(share).length) / SLICE_LENGTH);
   return Array.from({ length }, (_, at) => {
     const from = at * SLICE_LENGTH;
@@ -59,7 +66,7 @@ function slicesOf(share: ShareProgress): QueueSlice[] {
     const pending = ranges.slice(from, to);
     const kept = keptIn(share).slice(from, to);
     const failedCount = kept.length + (at === 0 ? forgottenCount : 0);
-    return { group, partition, nextOffset, configs: [], pending, failedCount, kept, waiting };
+    return { group, partition, nextOffset, configs: [], pending, failedCount, kept, ...jobs };
   });
 }
 

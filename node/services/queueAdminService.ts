@@ -37,10 +37,12 @@ import type { Principal } from '../security/principal.ts';
 import { hasGroup } from '../state/groupQueries.ts';
 import { rangeWith } from '../state/pendingRanges.ts';
 import { topicConfigsOf } from '../state/queries.ts';
+import { MODE_CONFIG } from '../state/queueModes.ts';
 import { type ShareProgress, countRedrivable } from '../state/shares.ts';
 import { retryConflicts } from './admin/retryConflicts.ts';
 import { type Chosen, U32_MAX, chooseFailed, listFailed } from './jobs/failedList.ts';
 import { listJobs } from './jobs/jobList.ts';
+import { grantHolds } from './queueHolds.ts';
 import { Service } from './service.ts';
 
 const DEAD_LETTER_TOPIC = 'errors.deadletterqueue.topic.name';
@@ -267,6 +269,10 @@ export class QueueAdminService extends Service {
       if (isChanged && !isOnlyChecked) await shareAdmin.configure(group, changes);
     };
     await (isOnlyChecked ? alter() : audited(() => retryConflicts(alter)));
+    if (wanted.has(MODE_CONFIG) && !isOnlyChecked) {
+      for (const topic of new Set(router.metadata.shares.ofGroup(group).map((each) => each.topic)))
+        await grantHolds(this.backend, this.guard, principal, { group, topic });
+    }
     return { conflicts };
   }
 
@@ -340,6 +346,7 @@ export class QueueAdminService extends Service {
     return async (request) => {
       this.guard.authorize(principal, 'ResetQueue', [onTopic('Read', request.topic)]);
       await audited(() => shareAdmin.reset({ ...request, group }, 'kafka'));
+      await grantHolds(this.backend, this.guard, principal, { ...request, group });
     };
   }
 
@@ -352,6 +359,7 @@ export class QueueAdminService extends Service {
       onTopic('Read', request.topic),
     );
     await audited(() => this.backend.shareAdmin.reset(request, 'walrus'));
+    await grantHolds(this.backend, this.guard, principal, request);
   }
 
   /**

@@ -27,6 +27,7 @@ import type { Needs } from '../security/authorizer.ts';
 import { onGroup, onTopic } from '../security/guard.ts';
 import type { Principal } from '../security/principal.ts';
 import type { ShareName } from '../state/shares.ts';
+import { grantHolds } from './queueHolds.ts';
 import { Service } from './service.ts';
 
 /** An acquisition that takes longer is a long poll, which holds no memory. */
@@ -61,6 +62,10 @@ export class QueueService extends Service {
     const needs = toReceive(request);
     this.guard.authorize(principal, 'Receive', needs);
     const isValid = this.guard.validity(principal);
+    if (request.mayCreate) {
+      await this.backend.shareAdmin.start(request.group, request.topic, 'walrus');
+      await grantHolds(this.backend, this.guard, principal, request);
+    }
     const admitted: ReceiveSpec['admit'] = request.admit ?? ((attempt) => attempt());
     // A long poll may outlast the right to read, so each attempt checks it.
     const admit: ReceiveSpec['admit'] = (attempt) =>
@@ -199,6 +204,7 @@ export class QueueService extends Service {
     if (router.metadata.shares.get(name) !== undefined) return null;
     await router.findPartition(name);
     await shareAdmin.start(name.group, name.topic, 'kafka');
+    if (name.partition === 0) await grantHolds(this.backend, this.guard, principal, name);
     return null;
   }
 }

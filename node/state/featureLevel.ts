@@ -93,6 +93,7 @@ const COMMAND_FEATURES: { readonly [T in CommandType]?: EarlierFeature | Feature
   AlterSubject: 'schemaRegistry',
   ReserveSchemaIds: 'schemaRegistry',
   MoveSchemaIds: 'schemaIdRanges',
+  StageSchedules: 'timedReplacement',
   SetLeaseExtension: 'leaseExtensions',
   SetPasswordOrigin: 'passwordOrigins',
 };

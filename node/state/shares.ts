@@ -81,6 +81,8 @@ export interface ShareProgress extends ShareName {
   /** The older failed records that can be redriven. Their reasons are not kept. */
   readonly failedRanges?: readonly OffsetRange[] | undefined;
   readonly waiting?: WaitingJobs | undefined;
+  /** Below this offset, any record replaces a scheduled job of its key, as it did at level 10. */
+  readonly untimedReplaceTo?: number | undefined;
 }
 
 /** The difference from the progress that was set at `expectedAt`. */
@@ -211,7 +213,7 @@ export class ShareTable {
     return this.#rangeCount;
   }
 
-  /** The jobs that wait in the logs of ordered and scheduled queues. */
+  /** The jobs that wait in the logs of scheduled queues. */
   get waitingCount(): number {
     return this.#waitingCount;
   }
@@ -310,5 +312,5 @@ function isInSession({ state }: PendingRange): boolean {
 }
 
 function waitingCountOf(progress: ShareProgress | null | undefined): number {
-  return progress?.waiting?.count ?? 0;
+  return progress?.waiting?.mode === 'scheduled' ? progress.waiting.count : 0;
 }

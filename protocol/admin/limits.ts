@@ -103,14 +103,14 @@ export const LIMITS = {
     command: 'walrus queue list',
   },
   topic_waiting_jobs: {
-    unit: 'waiting jobs in the ordered and scheduled queues of one topic',
-    effect: 'the topic rejects new jobs',
+    unit: 'waiting jobs in the scheduled queues of one topic',
+    effect: 'the topic rejects new jobs with a time',
     remedy: WAITING_REMEDY,
     command: 'walrus queue list',
   },
   waiting_jobs: {
-    unit: 'waiting jobs in all ordered and scheduled queues',
-    effect: 'topics that have such jobs reject new ones',
+    unit: 'waiting jobs in all scheduled queues',
+    effect: 'topics that have such jobs reject new ones with a time',
     remedy: WAITING_REMEDY,
     command: 'walrus queue list',
   },

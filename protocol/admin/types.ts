@@ -490,5 +490,11 @@ export interface BlockedQueue {
   readonly group: string;
   readonly topic: string;
   readonly partition: number;
-  readonly cause: 'DeadLetters' | 'Locks' | 'Failures' | 'FailureLimit' | 'Retention';
+  readonly cause:
+    | 'DeadLetters'
+    | 'Locks'
+    | 'Failures'
+    | 'FailureLimit'
+    | 'Retention'
+    | 'Unprotected';
 }

@@ -6,7 +6,7 @@
  * - By size: the oldest sealed segment goes while those after it, the open one included, have at
  *   least `retentionBytes`. This is Kafka's rule (`deleteRetentionSizeBreachedSegments`). A size
  *   that is not known yet counts as 0.
- * - Nothing goes from the first unfinished job of a scheduled queue on (Q9).
+ * - Nothing goes from the first unfinished job of a queue on, if the topic lets it hold that (Q9).
  *
  * Segments go from the oldest on, so a partition never gets a gap. The open one never goes.
  * In a merged segment, the log start passes each part when it would have passed that input.
@@ -22,7 +22,7 @@ import {
   segmentAt,
   segmentContaining,
 } from '../../state/queries.ts';
-import { firstScheduledOffset } from '../../state/queueModes.ts';
+import { firstHeldOffset } from '../../state/queueHolds.ts';
 import { partsOf } from '../../state/segmentParts.ts';
 import type { Part } from '../../state/segmentParts.ts';
 import { isRetentionHeld } from '../../state/tiering/backups.ts';
@@ -110,12 +110,12 @@ function countBySize(
  * @param nowMs - By the clocks of most nodes; null when they are not known: then nothing is old.
  */
 export function nextExpiry(metadata: Metadata, at: Subject, nowMs: number | null): Expiry | null {
-  const keptFrom = firstScheduledOffset(metadata, {
+  const keptFrom = firstHeldOffset(metadata, {
     topic: at.topic.name,
     partition: at.partition,
   });
   const expiry = findExpiry(metadata, { ...at, keptFrom }, nowMs);
-  assert((expiry?.command.logStartOffset ?? 0) <= keptFrom, 'Retention keeps scheduled jobs');
+  assert((expiry?.command.logStartOffset ?? 0) <= keptFrom, 'Retention keeps held jobs');
   return expiry;
 }
 

@@ -3,6 +3,7 @@ import { isCompacted } from '../../../base/configs/cleanupPolicy.ts';
 import type { BlockedQueue } from '../../../protocol/admin/types.ts';
 import { findExpiry } from '../../controller/retention/retention.ts';
 import { topicConfigsOf, unsealedSegment } from '../../state/queries.ts';
+import { findMissingHolds, mayHoldRetention } from '../../state/queueHolds.ts';
 import { type ShareProgress, countRedrivable, startOffsetOf } from '../../state/shares.ts';
 import type { Metadata } from '../../state/types.ts';
 import { shareConfigsOf } from '../groups/groupConfigs.ts';
@@ -20,6 +21,7 @@ export function blockedQueuesOf(metadata: Metadata): BlockedQueue[] {
     DeadLetters: new Map<string, BlockedQueue>(),
     Locks: new Map<string, BlockedQueue>(),
     Failures: new Map<string, BlockedQueue>(),
+    Unprotected: new Map<string, BlockedQueue>(),
     Retention: new Map<string, BlockedQueue>(),
   };
   for (const share of metadata.shares.all()) {
@@ -27,19 +29,22 @@ export function blockedQueuesOf(metadata: Metadata): BlockedQueue[] {
     const kept = countRedrivable(share) > 0 ? 'Failures' : null;
     const full = isFullOfFailures(metadata, share) ? 'FailureLimit' : null;
     const cause = (pending.length === 0 ? null : causeOf(metadata, share)) ?? full ?? kept;
-    for (const each of [cause, holdsRetention(metadata, share) ? ('Retention' as const) : null])
+    for (const each of [cause, holdCauseOf(metadata, share)])
       if (each !== null && found[each].size < GROUP_COUNT_MAX)
         found[each].set(group, { group, topic, partition, cause: each });
   }
   return Object.values(found).flatMap((some) => [...some.values()]);
 }
 
-/**
- * Whether retention would delete more without a scheduled queue. The open segment tells the time.
- */
+function holdCauseOf(metadata: Metadata, share: ShareProgress): BlockedQueue['cause'] | null {
+  if (holdsRetention(metadata, share)) return 'Retention';
+  return findMissingHolds(metadata, share) === null ? null : 'Unprotected';
+}
+
+/** Whether retention would delete more without a queue. The open segment tells the time. */
 function holdsRetention(metadata: Metadata, share: ShareProgress): boolean {
   const topic = metadata.topics.get(share.topic);
-  if (share.waiting?.mode !== 'scheduled' || topic === undefined) return false;
+  if (topic === undefined || !mayHoldRetention(metadata, share)) return false;
   const subject = {
     topic,
     partition: share.partition,

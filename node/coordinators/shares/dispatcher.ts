@@ -18,7 +18,7 @@ export const TURN_COUNT_MAX = 20_000;
 
 /** What a dispatcher needs of its share partition. */
 export interface DispatcherHost {
-  readonly context: ServerContext;
+  readonly context: ServerContext<'metadata'>;
   readonly stored: ShareProgress;
   readonly window: ShareWindow;
   readonly log: ShareLog;
@@ -45,7 +45,7 @@ export interface Dispatcher {
   /** Whether it is reading, and may find a job. */
   readonly isReading: boolean;
   dispatch(rules: ShareRules, allowance: Allowance): void;
-  /** Asked before a pending job is locked. @returns false if it has changed the job instead. */
+  /** Asked before a pending job is locked. @returns false if it must wait, or is dropped. */
   admits(range: HeldRange, record: ChunkRecord): boolean;
   /** The log may have grown. */
   moved(): void;

@@ -35,6 +35,8 @@ export class DueRanges {
   readonly suspects = new SortedRanges<HeldRange>();
   /** The records in the line that a dispatcher has made pending, and no worker has had yet. */
   newCount = 0;
+  /** The scheduled jobs that are not due yet. */
+  earlyCount = 0;
   readonly #line = new SortedRanges<Cohort>();
   readonly #cohorts = new Map<HeldRange, Cohort>();
   readonly #entries = new Map<HeldRange, Entry>();
@@ -50,6 +52,7 @@ export class DueRanges {
       const entry = { range, atMs, position: 0 };
       this.#entries.set(range, entry);
       this.#heapOf(range).add(entry);
+      if (status.type === 'Scheduled') this.earlyCount += range.count;
     }
   }
 
@@ -67,6 +70,7 @@ export class DueRanges {
     else {
       this.#entries.delete(range);
       this.#heapOf(range).removeAt(entry.position);
+      if (range.status.type === 'Scheduled') this.earlyCount -= range.count;
     }
   }
 

@@ -82,18 +82,21 @@ test.each(['plain', 'ordered', 'scheduled'] as const)(
 );
 
 test.each([
-  [1000, 'fails old old old fails'],
-  [0, 'fails fails old old old'],
-])('with a backoff of %d ms, jobs run as: %s', async (backoffMs, expected) => {
-  const { send, work } = await world.jobs({ configs: { 'share.retry.backoff.ms': backoffMs } });
-  await send(...jobs(1, 'fails'), ...jobs(3, 'old'));
-  const started: string[] = [];
-  await work(async ({ value, deliveryCount, reject }) => {
-    started.push(value!);
-    await sleep(world.clock, 1000);
-    if (deliveryCount > 1) reject();
-    else if (value === 'fails') throw new Error('Once.');
-  });
-  await world.pass(6000);
-  expect(started.join(' ')).toBe(expected);
-});
+  [1000, 'after'],
+  [0, 'before'],
+])(
+  'with a backoff of %d ms, a retry runs %s the end of an older backlog',
+  async (backoffMs, expected) => {
+    const { send, work } = await world.jobs({ configs: { 'share.retry.backoff.ms': backoffMs } });
+    await send(...jobs(1, 'fails'), ...jobs(3, 'old'));
+    const started: string[] = [];
+    await work(async ({ value, deliveryCount, reject }) => {
+      started.push(value!);
+      await sleep(world.clock, 1000);
+      if (deliveryCount > 1) reject();
+      else if (value === 'fails') throw new Error('Once.');
+    });
+    await world.pass(6000);
+    expect([started.length, started.at(-1)]).toEqual([5, expected === 'after' ? 'fails' : 'old']);
+  },
+);

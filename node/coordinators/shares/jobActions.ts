@@ -1,6 +1,6 @@
 /** What an operator can do to one job. Pure. */
 import { hasFailed, isBehindKey, isRunning } from './jobStatus.ts';
-import { type ShareRules, failed, putJoined, revoked, undelivered } from './outcomes.ts';
+import { failed, putJoined, revoked, undelivered } from './outcomes.ts';
 import type { ShareWindow } from './shareWindow.ts';
 import type { Failure } from './storedErrors.ts';
 
@@ -22,19 +22,19 @@ export function requeueJob(window: ShareWindow, offset: number, hasSpace: boolea
 }
 
 /**
- * Fails a job that runs, retries or is due. In an ordered queue, a running job stays its key's head
- * until its worker has stopped (Q7).
+ * Fails a job that runs, retries or is due. A running job that holds up its key does so until its
+ * worker has stopped (Q7, Q8).
  * @returns within how many ms it fails; 0 if it has, now or before; null if it is no such job.
  */
 export function failJob(
   window: ShareWindow,
   offset: number,
   failure: Failure,
-  { configs, nowMs }: ShareRules,
+  nowMs: number,
 ): number | null {
   const range = window.at(offset);
   if (range === undefined || isBehindKey(range)) return null;
-  if (configs.mode === 'ordered' && range.key !== undefined && isRunning(range)) {
+  if (range.key !== undefined && isRunning(range)) {
     if (!hasFailed(range)) window.put(revoked(range, failure));
     return Math.max(1, Math.ceil(range.dueMs - nowMs));
   }

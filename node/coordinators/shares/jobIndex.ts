@@ -83,14 +83,21 @@ export class JobIndex {
   add(offset: number, timeMs: number, key: KeyHash | null): number {
     const last = this.#last;
     assert(last === NO_SLOT || this.offsetOf(last) < offset, 'Jobs are indexed in order');
-    const slot = this.#takeSlot();
-    this.#numbers[NUMBER_COUNT * slot + OFFSET] = offset;
+    const slot = this.addUnlisted(offset, key);
     this.#numbers[NUMBER_COUNT * slot + TIME] = timeMs;
-    this.#set(slot, HEAP_AT, NO_SLOT);
-    this.#set(slot, CHAIN, OUTSIDE);
     this.#link(last, slot);
     this.#link(slot, NO_SLOT);
     this.count += 1;
+    return slot;
+  }
+
+  /** Adds a job that only `find` finds. @returns its slot. */
+  addUnlisted(offset: number, key: KeyHash | null): number {
+    const slot = this.#takeSlot();
+    this.#numbers[NUMBER_COUNT * slot + OFFSET] = offset;
+    this.#set(slot, HEAP_AT, NO_SLOT);
+    this.#set(slot, CHAIN, OUTSIDE);
+    this.#set(slot, PREVIOUS, OUTSIDE);
     if (key !== null) {
       this.#words.set(key, WORD_COUNT * slot);
       this.#chain(slot);

@@ -66,6 +66,7 @@ export class KeyOrder implements Dispatcher {
     for (const range of window.overlapping(0, Infinity))
       if (range.key !== undefined) this.#restore(range, this.#laneOf(range.key));
     for (const lane of this.#lanes.values()) if (lane.headCount === 0) this.#free.add(lane);
+    this.#count(0);
   }
 
   #restore({ from, status }: HeldRange, lane: Lane): void {
@@ -91,15 +92,19 @@ export class KeyOrder implements Dispatcher {
 
   get waiting(): WaitingJobs {
     const { nextOffset, startOffset } = this.#host.window;
-    const isComplete = this.#unscanned.size + this.#scanCount === 0;
     return {
       mode: 'ordered',
-      count: this.#knownCount + (isComplete ? 0 : Math.max(0, this.#unknownCount)),
+      count: this.#waitingCount,
       fromOffset: startOffset,
       countedTo: nextOffset,
       watermarkMs: 0,
       watermarkOffset: 0,
     };
+  }
+
+  get #waitingCount(): number {
+    const isComplete = this.#unscanned.size + this.#scanCount === 0;
+    return this.#knownCount + (isComplete ? 0 : Math.max(0, this.#unknownCount));
   }
 
   get isReading(): boolean {
@@ -210,9 +215,10 @@ export class KeyOrder implements Dispatcher {
     return true;
   }
 
+  /** The jobs that no scan has found yet will need their memory too. */
   #count(difference: number): void {
     this.#knownCount += difference;
-    this.#host.budget.usedCount += difference;
+    this.#host.budget.use(this.#waitingCount);
   }
 
   /** The latest marker goes first, since its scan is the shortest. */
@@ -255,14 +261,15 @@ export class KeyOrder implements Dispatcher {
       if (lane.headCount === 0) this.#free.add(lane);
     }
     this.#scanCount -= 1;
+    this.#count(0);
     wakeAt(context.clock.monotonicMs());
   }
 
   #recover(lane: Lane, offset: number): void {
     if (offset <= (lane.behind.at(-1) ?? Infinity)) return;
     lane.behind.push(offset);
-    this.#count(1);
     this.#unknownCount -= 1;
+    this.#count(1);
     if (lane.headCount === 0) this.#free.add(lane);
   }
 
@@ -292,7 +299,7 @@ export class KeyOrder implements Dispatcher {
 
   close(): void {
     this.#isClosed = true;
-    this.#count(-this.#knownCount);
+    this.#host.budget.use(0);
   }
 }
 

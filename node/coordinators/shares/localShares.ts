@@ -18,13 +18,12 @@ import type { OffsetLookup } from '../../log/read/offsetLookup.ts';
 import type { Reservation } from '../../log/read/responseBudget.ts';
 import { groupRecordOf } from '../../state/groupQueries.ts';
 import { partitionRecord } from '../../state/queries.ts';
-import { queueModeOf } from '../../state/queueModes.ts';
 import { type ShareName, type ShareProgress, isCopied, shareKey } from '../../state/shares.ts';
-import type { Metadata } from '../../state/types.ts';
 import { type FailedSelection, hasFailedBefore } from './failedRecords.ts';
 import type { DeadLetters } from './deadLetters.ts';
 import type { Dispatcher } from './dispatcher.ts';
 import { type Demand, OpenDemand } from './demand.ts';
+import { IdleShares } from './idleShares.ts';
 import { shareLeaderOf } from './shareLeader.ts';
 import { type ReadAllowance, ShareReads } from './shareLog.ts';
 import {
@@ -35,7 +34,6 @@ import {
 } from './sharePartition.ts';
 import { ShareStore } from './shareStore.ts';
 import { ShareWatch } from './shareWatch.ts';
-import { WaitingBudget } from './waitingBudget.ts';
 import { type Failure, type Outcome, withErrors } from './storedErrors.ts';
 
 /** A long poll checks this often whether its partitions were moved, reset or deleted. */
@@ -95,6 +93,7 @@ export class LocalShares {
   readonly sessionIds = new Set<string>();
   readonly #services: ShareServices;
   readonly #loaded = new Map<string, SharePartition>();
+  readonly #idle: IdleShares;
   #sweepTimer: Timer | null = null;
   #isStopped = false;
 
@@ -111,9 +110,12 @@ export class LocalShares {
       store: new ShareStore(context),
       offsets,
       deadLetters,
-      budget: new WaitingBudget(context),
+      waitingCounts: new Map(),
       hasSession: (lockId) => this.sessionIds.has(lockId),
     };
+    this.#idle = new IdleShares(context, progress, (share) => {
+      if (!this.#loaded.has(shareKey(share)) && this.#mayServe(share)) this.#open(share);
+    });
     context.drain.waitForJobs(() =>
       [...this.#loaded.values()].some((each) => each.hasRunningJobs && each.isCurrent),
     );
@@ -361,11 +363,14 @@ export class LocalShares {
   /** Locks must expire, dead letters be written and jobs become due, even if no worker comes. */
   #sweep(): void {
     const { clock, metadata, self } = this.#services.context;
+    const led: ShareProgress[] = [];
     for (const stored of metadata.state.shares.all()) {
       const isLed = shareLeaderOf(this.#services.context, stored) === self.nodeId;
-      if (isLed && needsLeader(metadata.state, stored)) this.#open(stored);
+      if (isLed) led.push(stored);
+      if (isLed && this.#idle.needsLeader(stored)) this.#open(stored);
       this.#discardDeleted(stored);
     }
+    this.#idle.watch(led);
     for (const [key, partition] of this.#loaded) {
       if (partition.isCurrent && clock.monotonicMs() - partition.usedMs < SWEEP_MS) continue;
       partition.close();
@@ -376,14 +381,9 @@ export class LocalShares {
   stop(): void {
     this.#isStopped = true;
     this.#sweepTimer?.cancel();
+    this.#idle.watch([]);
     for (const partition of this.#loaded.values()) partition.close();
   }
-}
-
-/** A mirror must be able to keep copying a queue's offsets, until a worker comes. */
-function needsLeader(metadata: Metadata, stored: ShareProgress): boolean {
-  const dispatches = queueModeOf(metadata, stored.group) !== 'plain' && !isCopied(stored);
-  return dispatches || stored.pending.flat().some(({ state }) => state !== 'Waiting');
 }
 
 /** @returns null if there is a result, or else the partitions whose reads were deferred. */

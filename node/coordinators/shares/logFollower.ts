@@ -3,10 +3,18 @@ import { orNull } from '../../../base/orNull.ts';
 import { sleep } from '../../../base/system/clock.ts';
 import type { ChunkRecord } from './chunk.ts';
 import type { DispatcherHost } from './dispatcher.ts';
-import { END_CHECK_MS } from './shareLog.ts';
+import { AHEAD_COUNT_MAX, END_CHECK_MS } from './shareLog.ts';
 
 /** The pause while the end is unknown, or an open transaction or a lagging replica hides it. */
 const RETRY_MS = 50;
+/** Commits wake the follower, so it checks the end of a quiet log ever more rarely. */
+const QUIET_MS_MAX = 16 * END_CHECK_MS;
+
+/** The log is read from an offset on, after some single records before that. */
+interface Start {
+  readonly from: number;
+  readonly singles: readonly number[];
+}
 
 type Visitor = (records: readonly ChunkRecord[], to: number) => void;
 
@@ -16,6 +24,8 @@ export class LogFollower {
   readonly #host: DispatcherHost;
   readonly #visit: Visitor;
   #nextOffset: number;
+  #singles: readonly number[];
+  #quietMs = END_CHECK_MS;
   /** The end of the log at a time that is not confirmed yet. */
   #goal: { readonly atMs: number; readonly offset: number } | null = null;
   /** When to read again, on the monotonic clock. */
@@ -24,10 +34,16 @@ export class LogFollower {
   #isLookingUp = false;
   #isClosed = false;
 
-  constructor(host: DispatcherHost, from: number, visit: Visitor) {
+  constructor(host: DispatcherHost, { from, singles }: Start, visit: Visitor) {
     this.#host = host;
     this.#nextOffset = from;
+    this.#singles = singles;
     this.#visit = visit;
+  }
+
+  /** The records from here on have yet to be visited. */
+  get nextOffset(): number {
+    return this.#nextOffset;
   }
 
   get isBusy(): boolean {
@@ -36,6 +52,7 @@ export class LogFollower {
 
   /** The log may have grown. */
   moved(): void {
+    this.#quietMs = END_CHECK_MS;
     this.#readAtMs = -Infinity;
     this.poll();
   }
@@ -79,6 +96,7 @@ export class LogFollower {
 
   /** @returns whether no goal is left. */
   #reachGoal(): boolean {
+    if (this.#singles.length > 0) return false;
     if (this.#goal !== null && this.#nextOffset < this.#goal.offset) return false;
     this.confirmedMs = this.#goal?.atMs ?? this.confirmedMs;
     this.#goal = null;
@@ -90,6 +108,7 @@ export class LogFollower {
     const { clock } = context;
     this.#isReading = true;
     this.#readAtMs = Infinity;
+    if (this.#singles.length > 0) await this.#readSingles();
     const found = await log.scan(Math.max(this.#nextOffset, logStartOffset()));
     this.#isReading = false;
     if (this.#isClosed) return;
@@ -101,10 +120,28 @@ export class LogFollower {
       // New jobs may be due at once.
       if (this.confirmedMs > -Infinity && chunk.records.length > 0) log.keep(chunk);
       const isReached = this.#reachGoal();
-      if (chunk.to >= end) waitMs = isReached ? END_CHECK_MS : RETRY_MS;
+      if (chunk.to >= end) waitMs = isReached ? this.#quietMs : RETRY_MS;
+      this.#quietMs =
+        chunk.to > chunk.from ? END_CHECK_MS : Math.min(2 * this.#quietMs, QUIET_MS_MAX);
     }
     this.#readAtMs = Math.min(this.#readAtMs, clock.monotonicMs() + waitMs);
     wakeAt(clock.monotonicMs());
+  }
+
+  async #readSingles(): Promise<void> {
+    const { log, logStartOffset } = this.#host;
+    for (let at = 0; at < this.#singles.length;) {
+      const offsets = this.#singles.slice(at, at + AHEAD_COUNT_MAX);
+      const kept = offsets.filter((offset) => offset >= logStartOffset());
+      const chunks = kept.length === 0 ? [] : await log.scanSingles(kept);
+      if (this.#isClosed) return;
+      this.#visit(
+        chunks.flatMap(({ records }) => records),
+        this.#nextOffset,
+      );
+      at += offsets.length - kept.length + chunks.length;
+    }
+    this.#singles = [];
   }
 
   close(): void {

@@ -233,14 +233,21 @@ describe('a scheduled queue', () => {
       await send(
         { key: 'moved', value: 'new', delayMs: 10_000 },
         { key: 'cancelled', value: null },
-        { key: 'now', value: '1' },
+        { key: 'kept', value: 'welcome' },
+        { key: 'now', value: '1', delayMs: 0 },
         { key: 'now', value: '2' },
       );
       await world.pass(200);
       expect(await status()).toMatchObject({ backlog: 2, waiting: 2, ready: 0 });
       if (moves) await moveLeader();
       await world.pass(12_000);
-      expect(done).toEqual(['now 1', 'now 2', 'kept old', 'moved new']);
+      expect([...done.slice(0, 3).sort(), ...done.slice(3)]).toEqual([
+        'kept welcome',
+        'now 1',
+        'now 2',
+        'kept old',
+        'moved new',
+      ]);
     },
   );
 
@@ -349,7 +356,7 @@ describe('a scheduled queue', () => {
     expect(handler).not.toHaveBeenCalled();
   });
 
-  test('rejects a key in another partition, where it would cancel nothing', async () => {
+  test('rejects only what would cancel nothing in another partition', async () => {
     const client = world.newClient();
     const topic = 'spread';
     await world.wait(client.admin.createTopic({ name: topic, partitions: 3 }));
@@ -363,9 +370,14 @@ describe('a scheduled queue', () => {
     await expect(send('k', (own + 1) % 3)).rejects.toThrow('partitioner=murmur2_random');
     await send('k', own);
     await send(null, (own + 1) % 3);
+    const misplaced = { key: 'k', value: 'v', partition: (own + 1) % 3 };
+    await world.wait(producer.deliver(misplaced));
+    await expect(world.wait(producer.deliver({ ...misplaced, delayMs: 1 }))).rejects.toThrow(
+      'a job with a time',
+    );
   });
 
-  test('rejects new jobs at its limit, but no cancellations', async () => {
+  test('rejects jobs with a time at its limit, and no other records', async () => {
     const { send, group } = await world.jobs(scheduled);
     await send({ key: 'k', value: 'v', delayMs: DAY_MS });
     await world.pass(16_000);
@@ -373,8 +385,10 @@ describe('a scheduled queue', () => {
       const { shares } = parts!.metadata.state;
       jest.spyOn(shares, 'waitingCounts', 'get').mockReturnValue(new Map([[group, 5_000_000]]));
     }
-    await expect(send({ value: 'v' })).rejects.toThrow(/5000000 jobs are waiting in its queues/);
-    await send({ key: 'k', value: null });
+    await expect(send({ value: 'v', delayMs: 1 })).rejects.toThrow(
+      '5000000 jobs are waiting in its',
+    );
+    await send({ key: 'k', value: null }, { key: 'k', value: 'ordinary' });
   });
 });
 

@@ -18,6 +18,9 @@ import type { Metadata } from '../../state/types.ts';
 const AMPLE_PENDING_COUNT_MAX = 100_000;
 /** While the metadata has as many ranges as it can afford. */
 const SCARCE_PENDING_COUNT_MAX = 10;
+/** Scheduled jobs that may be pending long before their time, while ranges are plentiful. */
+const EARLY_COUNT_MAX = 1000;
+const EARLY_RANGES_RATIO = 0.25;
 /** Responses count failed records in 32 bits. */
 const FAILED_COUNT_MAX = 1_000_000_000;
 
@@ -28,6 +31,12 @@ export function pendingCountMaxOf(metadata: Metadata): number {
   return usedRatio < 0.5 ? AMPLE_PENDING_COUNT_MAX : PENDING_COUNT_MAX;
 }
 
+/** How many jobs of a scheduled share partition may become pending before their time. */
+export function earlyCountMaxOf(metadata: Metadata): number {
+  const usedRatio = metadata.shares.rangeCount / maxShareRangesAt(metadata);
+  return usedRatio < EARLY_RANGES_RATIO ? EARLY_COUNT_MAX : 0;
+}
+
 /** The share partition that is closest to the limit. */
 export function pendingUsageOf(metadata: Metadata): LimitUsage {
   return largestShare(metadata, pendingCountMaxOf(metadata), ({ pending }) =>
@@ -35,7 +44,7 @@ export function pendingUsageOf(metadata: Metadata): LimitUsage {
   );
 }
 
-/** The topic with the most waiting jobs. */
+/** The topic with the most scheduled jobs. */
 export function waitingUsageOf(metadata: Metadata): LimitUsage {
   let usage: LimitUsage = { used: 0, max: maxTopicWaitingJobsAt(metadata) };
   for (const [largest, used] of metadata.shares.waitingCounts)

@@ -1,12 +1,18 @@
 /**
- * Runs each job at its own time, unless a later record with its key replaces or cancels it (Q8).
+ * Runs each job at its own time, unless a later record replaces or cancels it (Q8).
  *
- * The metadata has only a watermark: the time and offset of the last job that became pending
- * because it was due. A job below `nextOffset` still waits exactly if it is above the watermark
- * and the log has no later record with its key. So a new leader rebuilds its index from the log.
- * A job that arrives at or below the watermark becomes pending when `nextOffset` passes it.
+ * The metadata has a watermark: the time and offset of the last job that became pending because it
+ * was due. A job from `fromOffset` up to `nextOffset` still waits exactly if it is above the
+ * watermark and no later record replaces it. So a new leader rebuilds its index from that part of
+ * the log, and from the single records of the pending jobs before it. A job that arrives at or
+ * below the watermark becomes pending when `nextOffset` passes it.
+ *
+ * Invariants from feature level 11, which let a new leader skip finished jobs:
+ * - No record below the stored `fromOffset` replaces a pending job that has a key.
+ * - `fromOffset` never falls. It may pass a job that is not due, by making that pending early.
  */
 import { assert } from '../../../base/assert.ts';
+import { supports } from '../../../base/cluster/features.ts';
 import { runAtMsOf } from '../../../protocol/jobTime.ts';
 import type { WaitingJobs } from '../../state/shares.ts';
 import type { ChunkRecord } from './chunk.ts';
@@ -17,19 +23,27 @@ import {
   TURN_COUNT_MAX,
 } from './dispatcher.ts';
 import { JobIndex, NO_SLOT } from './jobIndex.ts';
+import type { HeldRange } from './jobStatus.ts';
 import { type KeyHash, hashKey, shortHashOf } from './keyHash.ts';
 import { LogFollower } from './logFollower.ts';
 import { type ShareRules, putJoined, undelivered } from './outcomes.ts';
-import { type HeldRange, isWaiting } from './jobStatus.ts';
+import { earlyCountMaxOf } from './pendingLimit.ts';
+import { RedriveSearch } from './redriveSearch.ts';
+import { ReplaceableJobs } from './replaceableJobs.ts';
+import { isReplacement, untimedReplaceToOf } from './replacement.ts';
+
+/** A new leader may have to read so many records for each waiting job, and so many more. */
+const READ_RATIO_MAX = 4;
+const READ_SLACK_COUNT = 64;
 
 export class Schedule implements Dispatcher {
   readonly #host: DispatcherHost;
   readonly #index: JobIndex;
   readonly #follower: LogFollower;
-  /** The slots of pending jobs that can still be replaced, by offset. */
-  readonly #pending = new Map<number, number>();
-  /** Jobs that were running when they were replaced. They are not retried. */
-  readonly #replaced = new Set<number>();
+  readonly #pending: ReplaceableJobs;
+  readonly #redriven: RedriveSearch;
+  /** The step to that level replaces this leader. */
+  readonly #skipsFinished: boolean;
   /** What the former leader has stored. */
   readonly #inherited: Pick<WaitingJobs, 'fromOffset' | 'count'> & { readonly to: number };
   #watermark: { readonly atMs: number; readonly offset: number };
@@ -38,28 +52,31 @@ export class Schedule implements Dispatcher {
   /** The index has the jobs below this offset. Without memory, it stays behind the follower. */
   #indexedTo: number;
   #isOverflowing = false;
-  #budgetCount = 0;
+  #hasLoaded = false;
 
   constructor(host: DispatcherHost) {
-    const { stored, random } = host;
+    const { context, stored, window, random } = host;
     const { nextOffset, waiting } = stored;
     this.#host = host;
     this.#index = new JobIndex(random.uint32());
     const fromOffset = Math.min(waiting?.fromOffset ?? Infinity, nextOffset);
     this.#inherited = { fromOffset, count: waiting?.count ?? 0, to: nextOffset };
     this.#watermark = { atMs: waiting?.watermarkMs ?? 0, offset: waiting?.watermarkOffset ?? 0 };
-    const replaceable = stored.pending.flat().find(({ key }) => key !== undefined);
-    this.#indexedTo = Math.min(fromOffset, replaceable?.from ?? Infinity);
-    this.#follower = new LogFollower(host, this.#indexedTo, (records, to) =>
-      this.#indexAll(records, to),
-    );
-  }
-
-  #forget({ from }: HeldRange): void {
-    const slot = this.#pending.get(from);
-    if (slot !== undefined) this.#index.delete(slot);
-    this.#pending.delete(from);
-    this.#replaced.delete(from);
+    this.#pending = new ReplaceableJobs(window, this.#index);
+    this.#skipsFinished = supports(context.metadata.state, 'timedReplacement');
+    const earlier = stored.pending
+      .flat()
+      .flatMap(({ key, from }) => (key !== undefined && from < fromOffset ? from : []));
+    const start = this.#skipsFinished
+      ? { from: fromOffset, singles: earlier }
+      : { from: earlier[0] ?? fromOffset, singles: [] };
+    this.#indexedTo = start.from;
+    this.#follower = new LogFollower(host, start, (records, to) => this.#indexAll(records, to));
+    this.#redriven = new RedriveSearch(host, {
+      endOffset: () => this.#follower.nextOffset,
+      visit: (records) => this.#replaceAll(records),
+      onEnd: (offset, atMs) => this.#pending.admitRedriven(offset, atMs),
+    });
   }
 
   /** Before the whole log is read, a cancellation could be missed. */
@@ -68,7 +85,7 @@ export class Schedule implements Dispatcher {
   }
 
   get isReading(): boolean {
-    return this.#follower.isBusy;
+    return this.#follower.isBusy || this.#redriven.isBusy;
   }
 
   get waiting(): WaitingJobs {
@@ -81,34 +98,38 @@ export class Schedule implements Dispatcher {
       return { ...common, fromOffset, count, countedTo: stored.waiting?.countedTo ?? to };
     }
     const first = index.first === NO_SLOT ? Infinity : index.offsetOf(index.first);
-    const fromOffset = Math.min(first, window.nextOffset);
+    const needed = Math.max(this.#pending.firstReplacement, this.#inherited.fromOffset);
+    const fromOffset = Math.min(first, window.nextOffset, needed);
     return { ...common, fromOffset, count: index.count, countedTo: this.#indexedTo };
   }
 
   #indexAll(records: readonly ChunkRecord[], to: number): void {
-    const { budget } = this.#host;
+    const { budget, context, stored } = this.#host;
+    const untimedReplaceTo = untimedReplaceToOf(context.metadata.state, stored);
     if (this.#indexedTo >= this.#inherited.to && budget.isSpent) this.#isOverflowing = true;
     for (const record of records) {
-      const key = record.keyLength < 0 ? null : hashKey(record);
+      const key = isReplacement(record, untimedReplaceTo) ? hashKey(record) : null;
       if (key !== null) this.#replace(key, record.offset);
-      if (!this.#isOverflowing && (record.hasValue || key === null)) this.#add(record, key);
+      if (this.#isOverflowing && record.offset >= this.#inherited.to) continue;
+      if (record.hasValue || record.keyLength < 0) this.#add(record, key);
     }
     if (!this.#isOverflowing) this.#indexedTo = to;
-    this.#updateBudget();
+    budget.use(this.#index.count);
+  }
+
+  #replaceAll(records: readonly ChunkRecord[]): void {
+    const { context, stored } = this.#host;
+    const untimedReplaceTo = untimedReplaceToOf(context.metadata.state, stored);
+    for (const record of records)
+      if (isReplacement(record, untimedReplaceTo)) this.#replace(hashKey(record), record.offset);
   }
 
   #replace(key: KeyHash, by: number): void {
     const index = this.#index;
     const slot = index.find(key);
-    if (slot === NO_SLOT) return;
-    const offset = index.offsetOf(slot);
-    assert(offset < by, 'Only a later record replaces a job');
-    const wasPending = !index.isListed(slot);
-    this.#delete(slot);
-    if (!wasPending) return;
-    this.#pending.delete(offset);
-    this.#replaced.add(offset);
-    this.#host.window.edit(offset, offset + 1, (range) => (isWaiting(range) ? null : range));
+    if (slot === NO_SLOT || index.offsetOf(slot) >= by) return;
+    if (index.isListed(slot)) this.#delete(slot);
+    else this.#pending.replace(index.offsetOf(slot), by, this.#host.context.clock.monotonicMs());
   }
 
   #delete(slot: number): void {
@@ -127,14 +148,9 @@ export class Schedule implements Dispatcher {
       return;
     }
     const range = this.#host.window.at(offset);
-    if (range?.key !== undefined) this.#keepReplaceable(index.add(offset, atMs, key));
+    if (range?.key !== undefined) this.#pending.add(index.addUnlisted(offset, key));
     else if (offset >= this.#inherited.fromOffset && this.#isAboveWatermark(atMs, offset))
       index.schedule(index.add(offset, atMs, key));
-  }
-
-  #keepReplaceable(slot: number): void {
-    this.#index.unlist(slot);
-    this.#pending.set(this.#index.offsetOf(slot), slot);
   }
 
   #isAboveWatermark(atMs: number, offset: number): boolean {
@@ -147,13 +163,15 @@ export class Schedule implements Dispatcher {
   dispatch(rules: ShareRules, allowance: Allowance): void {
     const { budget, logStartOffset } = this.#host;
     const index = this.#index;
-    for (const range of this.#host.window.takeSettled()) this.#forget(range);
+    this.#pending.update(rules.nowMs);
     if (this.#isOverflowing && budget.isAmple && !this.isReading) {
       this.#isOverflowing = false;
       this.#follower.rewind(this.#indexedTo);
     }
     this.#follower.poll();
     if (!this.isLoaded) return;
+    if (!this.#hasLoaded) this.#pending.replaceMissing(this.#inherited.fromOffset, rules.nowMs);
+    this.#hasLoaded = true;
     const start = logStartOffset(); // only a user can delete them
     while (index.first !== NO_SLOT && index.offsetOf(index.first) < start)
       this.#delete(index.first);
@@ -161,7 +179,8 @@ export class Schedule implements Dispatcher {
     this.#promoteDue(rules, room);
     this.#passNew(rules, room);
     this.#promoteDue(rules, room);
-    this.#updateBudget();
+    if (this.#skipsFinished) this.#promoteLonely(rules, room);
+    budget.use(index.count);
   }
 
   /**
@@ -184,11 +203,30 @@ export class Schedule implements Dispatcher {
       const offset = index.offsetOf(slot);
       assert(this.#isAboveWatermark(atMs, offset), 'The watermark only rises');
       this.#watermark = { atMs, offset };
-      const range = this.#take(slot, rules);
-      // A redrive can name any offset.
-      if (this.#host.window.at(offset) === undefined) this.#host.window.revive(range);
-      else this.#forget(range);
+      this.#promote(slot, rules);
     }
+  }
+
+  /** Makes old jobs pending early, if a new leader would read many finished ones only for them. */
+  #promoteLonely(rules: ShareRules, room: { count: number }): void {
+    const index = this.#index;
+    const { window, context } = this.#host;
+    const end = Math.min(window.nextOffset, this.#pending.firstReplacement);
+    const countMax = earlyCountMaxOf(context.metadata.state);
+    for (; room.count > 0 && index.first !== NO_SLOT; room.count -= 1) {
+      const readCount = end - index.offsetOf(index.first);
+      if (readCount <= READ_RATIO_MAX * index.count + READ_SLACK_COUNT) return;
+      if (window.due.earlyCount >= countMax) return;
+      this.#promote(index.first, rules);
+    }
+  }
+
+  #promote(slot: number, rules: ShareRules): void {
+    const { window } = this.#host;
+    const range = this.#take(slot, rules);
+    // A redrive can name any offset.
+    if (window.at(range.from) === undefined) window.revive(range);
+    else this.#pending.forget(range.from);
   }
 
   #passNew(rules: ShareRules, room: { count: number }): void {
@@ -223,7 +261,7 @@ export class Schedule implements Dispatcher {
     const atMs = index.timeOf(slot);
     const key = index.keyOf(slot);
     if (key === null) index.delete(slot);
-    else this.#keepReplaceable(slot);
+    else this.#pending.add(slot);
     if (atMs === 0) return { ...range, status: { type: 'New', sinceMs: Math.floor(wallMs) } };
     const dueMs = atMs <= wallMs ? -Infinity : nowMs + atMs - wallMs;
     return {
@@ -234,23 +272,39 @@ export class Schedule implements Dispatcher {
     };
   }
 
-  /** A job that is redriven before its time waits for that. */
   admits(range: HeldRange, record: ChunkRecord): boolean {
-    const { window, context } = this.#host;
+    const { status, key } = range;
+    if (key === undefined) return this.#admitsRedriven(range, record);
+    if (this.#pending.holdsBack(range, key)) {
+      this.#host.wakeAt(-Infinity);
+      return false;
+    }
+    // A job that became pending before its time has not been through `#isDue`.
+    if (status.type !== 'Scheduled' || status.atMs <= this.#follower.confirmedMs) return true;
+    this.#follower.confirm();
+    return false;
+  }
+
+  /** A redriven job waits for its time, and for the search of what has replaced it. */
+  #admitsRedriven({ status }: HeldRange, record: ChunkRecord): boolean {
+    if (status.type === 'New' || status.type === 'Scheduled') return true;
+    const atMs = runAtMsOf(record);
+    if (Number.isNaN(atMs) || atMs === 0) return true;
+    const { window, context, wakeAt } = this.#host;
     const { offset } = record;
-    const atMs =
-      range.deliveryCount === 0 && range.status.type === 'Available' ? runAtMsOf(record) : 0;
-    const waitMs = atMs - context.clock.wallMs();
-    if (this.#replaced.has(offset)) window.edit(offset, offset + 1, () => null);
-    else if (waitMs > 0) {
-      const dueMs = context.clock.monotonicMs() + waitMs;
-      window.put({
-        ...undelivered(offset),
-        key: range.key,
-        status: { type: 'Scheduled', atMs },
-        dueMs,
-      });
-    } else return true;
+    const nowMs = context.clock.monotonicMs();
+    const wallMs = Math.floor(context.clock.wallMs());
+    if (record.keyLength >= 0) {
+      this.#pending.update(nowMs);
+      // The later time also has the log read to its end, with any cancellation before the redrive.
+      if (this.#pending.addRedriven(offset, hashKey(record), nowMs))
+        this.#redriven.add(offset, Math.max(atMs, wallMs));
+    } else if (atMs <= wallMs) return true;
+    else {
+      const dueMs = nowMs + atMs - wallMs;
+      window.put({ ...undelivered(offset, { type: 'Scheduled', atMs }), dueMs });
+      wakeAt(dueMs);
+    }
     return false;
   }
 
@@ -270,13 +324,9 @@ export class Schedule implements Dispatcher {
       .map((slot) => ({ offset: index.offsetOf(slot), atMs: index.timeOf(slot) }));
   }
 
-  #updateBudget(count = this.#index.count): void {
-    this.#host.budget.usedCount += count - this.#budgetCount;
-    this.#budgetCount = count;
-  }
-
   close(): void {
     this.#follower.close();
-    this.#updateBudget(0);
+    this.#redriven.close();
+    this.#host.budget.use(0);
   }
 }

@@ -350,6 +350,17 @@ export class ShareLog {
     return null;
   }
 
+  /** The same for some offsets, in order. @returns the chunks of the first ones, if any. */
+  async scanSingles(offsets: readonly number[]): Promise<DeliveryChunk[]> {
+    const { context, reads, name } = this.#options;
+    await new Promise<void>((resolve) => context.clock.defer(resolve));
+    const found = await reads.readSingles(name, offsets, this.#isCommitted).catch(asWalrusError);
+    if (found instanceof WalrusError) await sleep(context.clock, this.#pauseMsAfter(found));
+    else if (found.length > 0) return found;
+    else await sleep(context.clock, RETRY_MS);
+    return [];
+  }
+
   keep(chunk: DeliveryChunk): void {
     if (!this.#isClosed) this.#options.reads.keep(chunk, this.#chunks, CHUNK_COUNT_MAX);
   }

@@ -50,7 +50,7 @@ import { type ReadAllowance, ShareLog, type ShareReads } from './shareLog.ts';
 import { type ShareStore, hasLockEnds, withLockEnds } from './shareStore.ts';
 import { ShareWindow } from './shareWindow.ts';
 import { ShareWriter } from './shareWriter.ts';
-import type { WaitingBudget } from './waitingBudget.ts';
+import { WaitingBudget, type WaitingCounts } from './waitingBudget.ts';
 import { type Failure, ownFailure } from './storedErrors.ts';
 import { toStored } from './storedRanges.ts';
 import { runsSuspectElsewhere } from './suspects.ts';
@@ -74,7 +74,7 @@ export interface ShareServices {
   readonly offsets: OffsetLookup;
   readonly store: ShareStore;
   readonly deadLetters: DeadLetters;
-  readonly budget: WaitingBudget;
+  readonly waitingCounts: WaitingCounts;
   readonly hasSession: (lockId: string) => boolean;
 }
 
@@ -142,7 +142,11 @@ export class SharePartition {
     const host = { ...services, stored, window, log, writer, random, wakeAt };
     this.#failures = new FailureHandler({ ...host, warn: (...args) => this.#warn(...args) });
     const logStartOffset = (): number => this.#logStartOffset;
-    this.dispatcher = mode === 'plain' ? null : new DISPATCHERS[mode]({ ...host, logStartOffset });
+    if (mode === 'plain') this.dispatcher = null;
+    else {
+      const budget = new WaitingBudget(context, services.waitingCounts, this.name, mode);
+      this.dispatcher = new DISPATCHERS[mode]({ ...host, budget, logStartOffset });
+    }
     this.#unsubscribe = services.progress.onMove(topic, (moved) => {
       if (moved !== null && moved !== partition) return;
       this.moved();
@@ -315,7 +319,7 @@ export class SharePartition {
 
   /** As `failJob`. The result may be sent only after `store`. */
   fail(offset: number, failure: Failure): number | null {
-    const withinMs = failJob(this.#window, offset, failure, this.#rules());
+    const withinMs = failJob(this.#window, offset, failure, this.#rules().nowMs);
     this.#wake();
     return withinMs;
   }

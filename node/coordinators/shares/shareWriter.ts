@@ -89,6 +89,7 @@ export class ShareWriter {
     let changes = window.takeChanges(encode);
     const { forgotten, forgottenRanges, ...failed } = this.failures.take(this.stored);
     const rangesLeft = [...forgottenRanges];
+    const interim = waiting && withStoredStart(waiting, this.stored);
     // A record is kept before it settles, and pending again before it is forgotten.
     for (let notes = failed; !this.#isClosed; notes = NO_FAILURES) {
       const writeId = (this.writeId = store.newWriteId());
@@ -98,7 +99,7 @@ export class ShareWriter {
         topic,
         partition,
         writeId,
-        waiting,
+        waiting: isLast ? waiting : interim,
         ...step,
         ...notes,
         forgotten: isLast ? forgotten : [],
@@ -117,6 +118,12 @@ export class ShareWriter {
     this.#isClosed = true;
     if (this.#lingering !== null) void this.store();
   }
+}
+
+/** Until a replaced job has left the metadata, a new leader must read its replacement (Q8). */
+function withStoredStart(waiting: WaitingJobs, stored: ShareProgress): WaitingJobs {
+  const storedFrom = stored.waiting?.fromOffset ?? stored.nextOffset;
+  return { ...waiting, fromOffset: Math.min(waiting.fromOffset, storedFrom) };
 }
 
 /**

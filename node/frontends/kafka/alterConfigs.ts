@@ -24,9 +24,10 @@ type Alteration = Request['resources'][number];
 type Change = Alteration['configs'][number];
 
 const OPERATION = { SET: 0, DELETE: 1, APPEND: 2, SUBTRACT: 3 } as const;
-/** Kafka's tools do not know `backup.enable`, so omitting it must not start or end a backup. */
+/** Kafka's tools do not know these, so omitting them must not end a backup, or delete jobs. */
+const KEPT_CONFIGS: ReadonlySet<string> = new Set(['backup.enable', 'queue.holds']);
 const RESET_ALL: ConfigChanges = Object.fromEntries(
-  TOPIC_CONFIG_NAMES.filter((name) => name !== 'backup.enable').map((name) => [name, null]),
+  TOPIC_CONFIG_NAMES.filter((name) => !KEPT_CONFIGS.has(name)).map((name) => [name, null]),
 );
 
 /** Replaces all configs of each resource: those that the request omits return to their defaults. */

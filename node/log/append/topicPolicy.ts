@@ -1,10 +1,12 @@
 /** What a topic's configs mean for the batches that are appended to it, in every protocol. */
+import { supports } from '../../../base/cluster/features.ts';
 import { isCompacted } from '../../../base/configs/cleanupPolicy.ts';
 import { WalrusError, isWalrusError } from '../../../base/errors.ts';
 import { FRAME_LIMIT_BYTES_MAX } from '../../../base/net/frameLimit.ts';
 import { quoted } from '../../../base/text/quoting.ts';
 import type { StoredConfigs } from '../../../base/configs/storedConfigs.ts';
 import { REQUEST_OVERHEAD_BYTES } from '../../../protocol/client/sizeLimits.ts';
+import { runAtMsOf } from '../../../protocol/jobTime.ts';
 import { partitionOf } from '../../../protocol/partitioner.ts';
 import { checkProducedBatch, keyMissing } from '../../../protocol/producedBatch.ts';
 import {
@@ -17,8 +19,10 @@ import {
   maxTimestampOf,
 } from '../../../protocol/recordBatch.ts';
 import type { Compression } from '../../../protocol/recordBatch.ts';
+import type { RecordIterator } from '../../../protocol/recordIterator.ts';
 import { topicConfigsOf } from '../../state/queries.ts';
-import { findPartitionedSchedule, whyNoMoreJobs } from '../../state/queueModes.ts';
+import { findSchedule } from '../../state/queueHolds.ts';
+import { whyNoMoreJobs } from '../../state/queueModes.ts';
 import type { ServerContext } from '../../server/serverContext.ts';
 import { recordTooLarge } from './recordLimit.ts';
 import { checkRecordRules } from './recordRules.ts';
@@ -130,31 +134,43 @@ function keyRule(context: Context, topic: string): RecordRule | null {
   return { isBrokenBy: ({ keyLength }) => keyLength < 0, errorFor: () => keyMissing(topic) };
 }
 
-/** A cancellation frees space, so it is always accepted. */
+function hasTime(record: RecordIterator): boolean {
+  const { bytes, valueStart, valueLength, recordEnd: end, timestampMs } = record;
+  const headersAt = record.headersCount === 0 ? 0 : valueStart + Math.max(0, valueLength);
+  return runAtMsOf({ bytes, headersAt, end, timestampMs }) > 0;
+}
+
+/** Other records can wait unread, but a job with a time would then be late. */
 function waitingRule({ metadata }: Context, topic: string): RecordRule | null {
   const why = whyNoMoreJobs(metadata.state, topic);
-  if (why === null) return null;
+  if (why === null || findSchedule(metadata.state, { topic, partition: 0 }) === undefined)
+    return null;
   return {
-    isBrokenBy: ({ keyLength, valueLength }) => valueLength >= 0 || keyLength < 0,
+    isBrokenBy: (record) => record.valueLength >= 0 && hasTime(record),
     errorFor: () => new WalrusError('LIMIT_REACHED', `Cannot add a job to topic ${topic}: ${why}`),
   };
 }
 
 /**
  * Q8: clients hash keys differently, and a cancellation in another partition would miss its job.
+ * A record that replaces no job may go anywhere.
  */
 function partitionRule({ metadata }: Context, destination: Destination): RecordRule | null {
   const { topic, partition, isDeadLetter } = destination;
   const { state } = metadata;
-  const group = findPartitionedSchedule(state, topic);
+  const group = findSchedule(state, { topic, partition: 1 });
   if (group === undefined || isDeadLetter === true) return null;
+  const anyReplaces = !supports(state, 'timedReplacement');
   const count = state.topics.get(topic)?.partitions.length ?? 1;
-  const why = `the scheduled queue ${quoted(group)} needs each key in the partition that Kafka's Java client chooses`;
+  const what = anyReplaces ? 'each key' : 'a tombstone or a job with a time';
+  const why = `the scheduled queue ${quoted(group)} needs ${what} in the partition that Kafka's Java client chooses`;
   const message = `Cannot append a record to ${topic}/${partition}: ${why}. Name no partition, and set partitioner=murmur2_random in kcat and librdkafka`;
   return {
-    isBrokenBy: ({ bytes, keyStart, keyLength }) =>
-      keyLength >= 0 &&
-      partitionOf(bytes.subarray(keyStart, keyStart + keyLength), count) !== partition,
+    isBrokenBy(record) {
+      const { bytes, keyStart, keyLength, valueLength } = record;
+      if (keyLength < 0 || !(anyReplaces || valueLength < 0 || hasTime(record))) return false;
+      return partitionOf(bytes.subarray(keyStart, keyStart + keyLength), count) !== partition;
+    },
     errorFor: () => new WalrusError('MALFORMED', message, { details: { problem: 'KEY' } }),
   };
 }

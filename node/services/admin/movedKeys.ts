@@ -14,7 +14,7 @@ import type { RecordIterator } from '../../../protocol/recordIterator.ts';
 import type { OffsetLookup, OffsetServices } from '../../log/read/offsetLookup.ts';
 import { scanRecords } from '../../log/read/recordScan.ts';
 import type { PartitionName } from '../../log/router.ts';
-import { findKeyedQueue } from '../../state/queueModes.ts';
+import { findKeyedQueue } from '../../state/queueHolds.ts';
 
 const PARTITIONS_AT_ONCE = 64;
 /** Until a topic has its scheduled queue, only its records show that it holds jobs. */

@@ -1,4 +1,5 @@
 /** Both ends of a queue's move to another cluster. */
+import { supports } from '../../../base/cluster/features.ts';
 import { WalrusError } from '../../../base/errors.ts';
 import { KIB } from '../../../base/units.ts';
 import type {
@@ -8,7 +9,9 @@ import type {
 } from '../../../protocol/client/mirrors.ts';
 import { FORGET_WORKER_CONFIGS } from '../../coordinators/shares/workerConfigs.ts';
 import type { CommandOf } from '../../state/commands.ts';
+import { upgradedSchedule } from '../../state/handlers/queueUpgrade.ts';
 import { decodePart, encodePart, hasHistory, partsOf } from '../../state/mirrors/queueParts.ts';
+import { queueModeOf } from '../../state/queueModes.ts';
 import type { Metadata } from '../../state/types.ts';
 
 /** A page ends after the part that exceeds this. */
@@ -21,10 +24,17 @@ const NOTE_LENGTH_MAX = 256;
 const NOTE_NAMES = new Set(FORGET_WORKER_CONFIGS.map(({ name }) => name));
 
 export function exportedQueue(
-  { shares, groupConfigs }: Metadata,
+  metadata: Metadata,
   { group, topic, skip }: ExportQueueRequest,
 ): ExportQueueResponse {
-  const own = shares.ofGroup(group).filter((each) => each.topic === topic);
+  const { shares, groupConfigs } = metadata;
+  // Only a cluster at level 11 imports, and it has no later step that would convert the queue.
+  const isFormer =
+    !supports(metadata, 'timedReplacement') && queueModeOf(metadata, group) === 'scheduled';
+  const own = shares
+    .ofGroup(group)
+    .filter((each) => each.topic === topic)
+    .map((each) => (isFormer ? upgradedSchedule(metadata, each) : each));
   const configs = groupConfigs.get(group)?.entries.filter(({ name }) => NOTE_NAMES.has(name)) ?? [];
   const all = own
     .sort((a, b) => a.partition - b.partition)

@@ -55,6 +55,88 @@ export const JOB_BUGS: readonly PlantedBug[] = [
     ],
   },
   {
+    name: 'RedriveFreesKey',
+    rule: 'Q7',
+    what: "a key's next job overtakes its redriven one",
+    foundBy: ['KeyOrder', 'JobsFinish'],
+    focus: 'troubledOrder',
+    seeds: 20,
+    changes: [
+      {
+        file: `${SHARES}/jobActions.ts`,
+        find: 'window.put({ ...undelivered(offset), key: pending.key });',
+        replace: 'window.edit(offset, offset + 1, () => null); window.put(undelivered(offset));',
+      },
+    ],
+  },
+  {
+    name: 'FrozenWorkerFreesOrderedJob',
+    rule: 'Q7',
+    what: 'a worker whose lock has expired releases the job that another one runs',
+    foundBy: ['KeyOrder'],
+    focus: 'troubledOrder',
+    seeds: 20,
+    changes: [
+      { file: `${SHARES}/outcomes.ts`, find: ' || range.status.lockId !== lockId)', replace: ')' },
+    ],
+  },
+  {
+    name: 'FrozenWorkerFreesScheduledJob',
+    rule: 'Q8',
+    what: 'a worker whose lock has expired releases the job that another one runs',
+    foundBy: ['KeyOrder'],
+    focus: 'troubledSchedule',
+    seeds: 20,
+    changes: [
+      { file: `${SHARES}/outcomes.ts`, find: ' || range.status.lockId !== lockId)', replace: ')' },
+    ],
+  },
+  {
+    name: 'RedriveRunsCancelledJob',
+    rule: 'Q8',
+    what: 'a redrive does not look for what has replaced a failed job',
+    foundBy: ['StaysCancelled'],
+    focus: 'troubledSchedule',
+    seeds: 20,
+    changes: [
+      {
+        file: `${SHARES}/schedule.ts`,
+        find: 'visit: (records) => this.#replaceAll(records),',
+        replace: 'visit: () => undefined,',
+      },
+    ],
+  },
+  {
+    name: 'TimedJobsOverlap',
+    rule: 'Q8',
+    what: 'a job starts while the one that it has replaced still runs',
+    foundBy: ['KeyOrder'],
+    focus: 'troubledSchedule',
+    seeds: 20,
+    changes: [
+      {
+        file: `${SHARES}/replaceableJobs.ts`,
+        find: 'if (earlier === undefined) return false;',
+        replace: 'if (earlier?.has(range.from) !== true) return false;',
+      },
+    ],
+  },
+  {
+    name: 'UntimedRecordCancels',
+    rule: 'Q8',
+    what: 'a record without a time replaces a job',
+    foundBy: ['JobsFinish'],
+    focus: 'troubledSchedule',
+    seeds: 20,
+    changes: [
+      {
+        file: `${SHARES}/replacement.ts`,
+        find: 'record.offset < untimedReplaceTo',
+        replace: 'true',
+      },
+    ],
+  },
+  {
     name: 'ScheduledJobRunsEarly',
     rule: 'Q8',
     what: 'a job that arrives just above the watermark is due at once',
@@ -147,7 +229,11 @@ export const JOB_BUGS: readonly PlantedBug[] = [
     focus: 'troubledSchedule',
     seeds: 20,
     changes: [
-      { file: 'node/state/queueModes.ts', find: "=== 'scheduled')\n", replace: "=== 'ordered')\n" },
+      {
+        file: 'node/state/queueHolds.ts',
+        find: "holdsOf(metadata, queue) === 'all'",
+        replace: 'false',
+      },
     ],
   },
 ];

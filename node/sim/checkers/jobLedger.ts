@@ -17,17 +17,33 @@ export interface SentJob {
   lastRequestedMs: number;
   /** When a worker first finished it, whatever became of its acknowledgement. */
   processedMs: number;
+  /** When a worker first rejected it. */
+  rejectedMs: number;
+  /** When a rejection was confirmed that came after the job was replaced. */
+  failedReplacedMs: number;
 }
 
 type NewJob = Pick<SentJob, 'partition' | 'key' | 'isTombstone' | 'dueMs'>;
 
+/** A time in which a worker could be sure that no other has a job of its key. */
+export interface KeyTenure {
+  readonly fromMs: number;
+  toMs: number;
+}
+
 export class JobLedger {
   readonly #jobs: SentJob[] = [];
+  /** The last of each key. */
+  readonly #tenures = new Map<string, KeyTenure>();
 
   /** @returns the job's number. */
   add(job: NewJob): number {
     const never = { acknowledgedMs: Infinity, firstDeliveredMs: Infinity, processedMs: Infinity };
-    return this.#jobs.push({ ...job, ...never, offset: null, lastRequestedMs: -Infinity }) - 1;
+    const unfailed = { rejectedMs: Infinity, failedReplacedMs: Infinity };
+    return (
+      this.#jobs.push({ ...job, ...never, ...unfailed, offset: null, lastRequestedMs: -Infinity }) -
+      1
+    );
   }
 
   at(number: number): SentJob {
@@ -42,8 +58,22 @@ export class JobLedger {
         'NeverEarly',
         `${nameOf(job)} is due at ${job.dueMs}, and ran at ${nowMs}`,
       );
+    if (requestedMs > job.failedReplacedMs)
+      throw new Violation('StaysCancelled', `a redrive ran ${nameOf(job)}, which was replaced`);
     job.firstDeliveredMs = Math.min(job.firstDeliveredMs, nowMs);
     job.lastRequestedMs = Math.max(job.lastRequestedMs, requestedMs);
+  }
+
+  /**
+   * Notes the start of a job that must have its key to itself.
+   * @param tenure - Empty if its lock may have ended. That job may also have come before the last.
+   */
+  started(job: SentJob, requestedMs: number, tenure: KeyTenure): void {
+    const last = this.#tenures.get(job.key);
+    const isSure = tenure.toMs > tenure.fromMs;
+    if (last !== undefined && tenure.fromMs < last.toMs && (isSure || requestedMs > last.fromMs))
+      throw new Violation('KeyOrder', `${nameOf(job)} began while a job of its key was running`);
+    if (isSure) this.#tenures.set(job.key, tenure);
   }
 
   /** @param isCompacted - Compaction may then remove any job that is not its key's last. */
@@ -60,13 +90,20 @@ export class JobLedger {
     }
   }
 
-  /** @param isCompacted - Compaction may then also remove a job that has no time. */
-  checkScheduled(isCompacted: boolean): void {
+  /**
+   * @param isCompacted - Compaction may then remove any job that is not its key's last.
+   * @param untimedReplace - Whether records without a time may have replaced jobs, as at level 10.
+   */
+  checkScheduled(isCompacted: boolean, untimedReplace = false): void {
     for (const [job, later] of this.#withLater()) {
       const { dueMs, isTombstone, firstDeliveredMs } = job;
-      const mayBeGone = later.length > 0 && (dueMs !== null || isCompacted);
+      const replacements = later.filter((each) => each.isTombstone || each.dueMs !== null);
+      const isReplaced = dueMs !== null && (untimedReplace ? later : replacements).length > 0;
+      // Retention does not wait for the redrive of a failed job.
+      const mayBeGone =
+        isReplaced || job.rejectedMs < Infinity || (isCompacted && later.length > 0);
       if (!mayBeGone && !isTombstone) checkProcessed(job);
-      const isCancelled = later.some(({ acknowledgedMs }) => acknowledgedMs < (dueMs ?? 0));
+      const isCancelled = replacements.some(({ acknowledgedMs }) => acknowledgedMs < (dueMs ?? 0));
       if (isCancelled && firstDeliveredMs < Infinity)
         throw new Violation(
           'StaysCancelled',

@@ -1,6 +1,7 @@
 /** Which further workloads and long phases a run has. It draws nothing from the run's plan. */
 import { SeededRandom, between, chance, pick } from '../../../base/system/random.ts';
 import type { ScenarioKind } from '../scenarios.ts';
+import { drawStorePlan } from '../store/storePlan.ts';
 import { OUTAGE_KINDS, type OutageKind } from './outages.ts';
 
 /** Lower seeds hunt the planted bugs, and have only what their focus asks for. */
@@ -18,6 +19,8 @@ export interface WorkloadPlan {
    * Only focused runs have such a queue: a clock that jumps back would hold its jobs for an hour.
    */
   readonly jobMode: 'ordered' | 'scheduled' | null;
+  /** A restore is compared with the final logs, so with a store, no job may be deleted. */
+  readonly keepsJobs: boolean;
   readonly hasConsumers: boolean;
   readonly hasMirror: boolean;
   readonly hasSchemas: boolean;
@@ -37,6 +40,7 @@ export function drawWorkloadPlan(
   const none = {
     hasQueue: false,
     jobMode: null,
+    keepsJobs: drawStorePlan(seed, focus) !== null,
     hasConsumers: false,
     hasMirror: false,
     hasSchemas: false,

@@ -30,7 +30,7 @@ export class Workloads {
     this.#mirror = plan.hasMirror
       ? new MirrorUser({ ...world, random: new SeededRandom(plan.seed + 1) })
       : null;
-    this.#keyedJobs = plan.jobMode && new KeyedJobUser(this.#world, plan.jobMode);
+    this.#keyedJobs = plan.jobMode && new KeyedJobUser(this.#world, plan.jobMode, plan.keepsJobs);
     this.forget();
   }
 

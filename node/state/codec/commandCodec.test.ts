@@ -115,6 +115,7 @@ describe('encodeCommand() and decodeCommand()', () => {
       UpdateSharesAndRanges: 185,
       UpdateJobs: 205,
       StageJobs: 206,
+      StageSchedules: 240,
       DeleteShares: 77,
       AlterGroupConfigs: 78,
       EnableTiering: 62,

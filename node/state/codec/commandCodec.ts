@@ -85,6 +85,7 @@ export const COMMAND_NUMBERS = {
   UpdateSharesAndRanges: 185,
   UpdateJobs: 205,
   StageJobs: 206,
+  StageSchedules: 240,
   DeleteShares: 77,
   AlterGroupConfigs: 78,
   EnableTiering: 62,

@@ -16,7 +16,7 @@ import {
 } from '../../../base/binary/fields.ts';
 import { type PendingPages, toPages } from '../pendingRanges.ts';
 import { LOG_INDEX } from './fields.ts';
-import { LEVEL_10_VERSION, LEVEL_5_VERSION } from './snapshotVersions.ts';
+import { LEVEL_10_VERSION, LEVEL_11_VERSION, LEVEL_5_VERSION } from './snapshotVersions.ts';
 
 const NAME = { group: text, topic: text, partition: u32 } as const;
 const CONFIGS = list(struct({ name: text, value: text }));
@@ -109,6 +109,7 @@ export const SHARE_PROGRESS = struct({
   failures: { ...FAILURES, ...since(LEVEL_5_VERSION, FAILURES, undefined) },
   failedRanges: added(LEVEL_10_VERSION, OFFSET_RANGES),
   waiting: IN_SNAPSHOT.waiting,
+  untimedReplaceTo: added(LEVEL_11_VERSION, u64),
 });
 
 /** A part of a share partition's progress, on its way back from a backup. */
@@ -121,9 +122,14 @@ const SLICE = {
   failedCount: u64,
   kept: KEPT,
 } as const;
-/** As StageQueues has it, as StageJobs does, and as a snapshot does. */
+/** As StageQueues has it, as StageJobs and StageSchedules do, and as a snapshot does. */
 export const QUEUE_SLICE = struct(SLICE);
 export const JOB_SLICE = struct({ ...SLICE, ...IN_COMMAND });
-export const STORED_SLICE = struct({ ...SLICE, ...IN_SNAPSHOT });
+export const SCHEDULE_SLICE = struct({ ...SLICE, ...IN_COMMAND, untimedReplaceTo: omissible(u64) });
+export const STORED_SLICE = struct({
+  ...SLICE,
+  ...IN_SNAPSHOT,
+  untimedReplaceTo: added(LEVEL_11_VERSION, u64),
+});
 
 export const GROUP_CONFIG_RECORD = struct({ changedAt: LOG_INDEX, entries: CONFIGS });

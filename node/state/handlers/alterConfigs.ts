@@ -1,4 +1,5 @@
 /** AlterSettings: the configs of a topic, or the defaults for all topics. */
+import { FEATURES, supports } from '../../../base/cluster/features.ts';
 import { isCompacted } from '../../../base/configs/cleanupPolicy.ts';
 import { whyNotSet } from '../../../base/configs/namedNumbers.ts';
 import { isConfigName } from '../../../base/configs/topicConfigs.ts';
@@ -62,6 +63,13 @@ export function checkTopicConfigs(configs: ConfigChanges, featureLevel: number):
   if (!hadFeature({ featureLevel }, 'backupConfig') && 'backup.enable' in configs) {
     return tooEarly('backup.enable', EARLIER_FEATURES.backupConfig, featureLevel);
   }
+  if (!supports({ featureLevel }, 'queueHolds') && 'queue.holds' in configs) {
+    return tooEarly('queue.holds', FEATURES.queueHolds, featureLevel);
+  }
+  return checkValues(configs);
+}
+
+function checkValues(configs: ConfigChanges): Refusal | null {
   for (const [name, value] of Object.entries(configs)) {
     const alias = aliasOf(name);
     const isSetTwice = alias !== undefined && alias in configs;

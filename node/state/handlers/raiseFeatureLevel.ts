@@ -1,13 +1,14 @@
 /** RaiseFeatureLevel: from now on the commands and formats of a higher level are used. */
 import { ANY } from '../../../base/access/access.ts';
 import { ANONYMOUS } from '../../../base/access/principals.ts';
-import { FEATURE_LEVEL_MAX } from '../../../base/cluster/features.ts';
+import { FEATURE_LEVEL_MAX, supports } from '../../../base/cluster/features.ts';
 import type { ApplyResult } from '../applyResult.ts';
 import type { CommandOf, DiskBoot } from '../commands.ts';
 import { type EarlierFeature, hadFeature } from '../earlierLevels.ts';
 import type { MutableMetadata } from '../mutableMetadata.ts';
 import { done, refuse } from '../result.ts';
 import { adoptBackupConfig } from '../tiering/configs.ts';
+import { upgradeQueues } from './queueUpgrade.ts';
 
 /**
  * Refused when a node has registered since the proposer asked: it may run an earlier version.
@@ -36,6 +37,8 @@ export function raiseFeatureLevel(
   state.raiseFeatureLevel(level);
   if (gains('backupConfig')) adoptBackupConfig(state);
   if (gains('explicitAnonymousAcls')) keepAnonymousAccess(state);
+  if (supports(state, 'queueHolds') && !supports(before, 'queueHolds'))
+    upgradeQueues(state, state.shares.all());
   return done();
 }
 

@@ -98,13 +98,16 @@ function startShares(state: MutableMetadata, command: CommandOf<'StartShares'>):
   }
   for (const { partition, offset: nextOffset } of starts) {
     const name = { group, topic, partition };
-    if (resetsSince === null && state.shares.get(name) !== undefined) continue;
+    const present = state.shares.get(name);
+    if (resetsSince === null && present !== undefined) continue;
+    const untimedReplaceTo = present?.untimedReplaceTo;
     putShare(state, name, {
       ...name,
       changedAt: state.lastApplied,
       writeId: '',
       nextOffset,
       pending: [],
+      ...(untimedReplaceTo !== undefined && { untimedReplaceTo }),
     });
   }
   noteUse(state, group);

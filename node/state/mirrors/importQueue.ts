@@ -66,6 +66,7 @@ function whyNotContinued(
 
 function withPart(state: MutableMetadata, present: ShareProgress, part: QueuePart): ShareProgress {
   const { group, partition, nextOffset, pending, waiting, failedCount, kept } = part.slice;
+  const { untimedReplaceTo } = part.slice;
   const earlier = part.isFirst ? null : present;
   const progress: ShareProgress = {
     group,
@@ -76,6 +77,7 @@ function withPart(state: MutableMetadata, present: ShareProgress, part: QueuePar
     nextOffset,
     pending: toPages(pending.map(unlocked)),
     ...(waiting !== undefined && { waiting }),
+    ...(untimedReplaceTo !== undefined && { untimedReplaceTo }),
   };
   if (failedCount === 0) return progress;
   // The count is the partition's, so a repeated part does not add to it.

@@ -5,7 +5,7 @@
  */
 import { ByteReader, ByteWriter } from '../../../base/binary/bytes.ts';
 import { type ValueOf, bool, list, struct, u64 } from '../../../base/binary/fields.ts';
-import { JOB_SLICE } from '../codec/shareFields.ts';
+import { SCHEDULE_SLICE } from '../codec/shareFields.ts';
 import { type PendingRange, unlocked } from '../pendingRanges.ts';
 import { type ShareProgress, failedRangesIn, keptIn, startOffsetOf } from '../shares.ts';
 
@@ -19,7 +19,7 @@ export const QUEUE_PART = struct({
   isFirst: bool,
   startOffset: u64,
   /** Its `failedCount` is that of the whole partition. */
-  slice: JOB_SLICE,
+  slice: SCHEDULE_SLICE,
   failedRanges: list(struct({ from: u64, count: u64 })),
 });
 export type QueuePart = ValueOf<typeof QUEUE_PART>;
@@ -30,7 +30,7 @@ export function hasHistory({ pending, waiting, failures, failedRanges }: SharePr
 }
 
 export function partsOf(share: ShareProgress): QueuePart[] {
-  const { group, partition, nextOffset, waiting, failures } = share;
+  const { group, partition, nextOffset, waiting, failures, untimedReplaceTo } = share;
   const startOffset = startOffsetOf(share);
   const failedCount = failures?.count ?? 0;
   const empty = {
@@ -44,7 +44,7 @@ export function partsOf(share: ShareProgress): QueuePart[] {
   const pending = share.pending
     .flat()
     .map((range, at) => unlocked(at < NOTED_COUNT_MAX ? range : withoutNotes(range)));
-  const last = { nextOffset, pending, waiting: waiting && { ...waiting, fromOffset: startOffset } };
+  const last = { nextOffset, pending, waiting, untimedReplaceTo };
   const longest = Math.max(1, keptIn(share).length, failedRangesIn(share).length);
   const length = Math.ceil(longest / FAILED_COUNT_MAX);
   return Array.from({ length }, (_, at) => {

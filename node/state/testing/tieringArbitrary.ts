@@ -179,6 +179,16 @@ export const TIERING_ARBITRARIES = {
     first: small,
     queues: few(aJobSlice),
   }),
+  StageSchedules: fc.record({
+    ...typed('StageSchedules'),
+    topicId: large,
+    first: small,
+    queues: few(
+      fc
+        .tuple(queueSlice, fc.record({ ...JOB_ARBITRARIES, untimedReplaceTo: large }))
+        .map(([a, b]) => ({ ...a, ...b })),
+    ),
+  }),
   StagePartitions: fc.record({
     ...typed('StagePartitions'),
     topicId: large,

@@ -28,7 +28,7 @@ import {
   REPLICATION,
   SEGMENT_ID,
 } from '../codec/fields.ts';
-import { JOB_SLICE, QUEUE_SLICE, STORED_SLICE } from '../codec/shareFields.ts';
+import { JOB_SLICE, QUEUE_SLICE, SCHEDULE_SLICE, STORED_SLICE } from '../codec/shareFields.ts';
 import {
   LEVEL_5_VERSION,
   LEVEL_6_VERSION,
@@ -220,7 +220,7 @@ const MISSING = struct({
 export type MissingRecords = ValueOf<typeof MISSING>;
 export const NOTHING_MISSING: MissingRecords = { offsetCount: 0, ranges: [] };
 
-export type QueueSlice = ValueOf<typeof JOB_SLICE>;
+export type QueueSlice = ValueOf<typeof SCHEDULE_SLICE>;
 
 const STAGE_FIELDS = { topicId: u64, first: u32, partitions: list(STAGED_PARTITION) } as const;
 
@@ -325,6 +325,7 @@ export const TIERING_COMMAND_FIELDS = {
   StageDamagedPartitions: struct({ ...STAGE_FIELDS, missing: MISSING }),
   StageQueues: struct({ topicId: u64, first: u32, queues: list(QUEUE_SLICE) }),
   StageJobs: struct({ topicId: u64, first: u32, queues: list(JOB_SLICE) }),
+  StageSchedules: struct({ topicId: u64, first: u32, queues: list(SCHEDULE_SLICE) }),
   FinishTopicRestore: struct({
     topicId: u64,
     replication: REPLICATION,

@@ -2,6 +2,7 @@
  * The commands that bring one topic back from a backup. Its id is taken first, so that objects can
  * be copied to their keys. The topic then appears in one step, with all records and offsets.
  */
+import { supports } from '../../../base/cluster/features.ts';
 import { assertDefined } from '../../../base/assert.ts';
 import { withBackupChoice } from '../../../base/configs/tieringConfigs.ts';
 import type { Offset } from '../../../base/units.ts';
@@ -11,9 +12,10 @@ import { hadFeature } from '../earlierLevels.ts';
 import { commitOffsets } from '../handlers/commitOffsets.ts';
 import { checkPlans, whyNotCreated } from '../handlers/createTopic.ts';
 import { openSegment } from '../handlers/openPlan.ts';
+import { upgradeQueues } from '../handlers/queueUpgrade.ts';
 import { withFailedRanges } from '../handlers/shareFailures.ts';
 import type { PendingRange } from '../pendingRanges.ts';
-import { FAILED_LABEL, failedRangesIn } from '../shares.ts';
+import { FAILED_LABEL, type WaitingJobs, failedRangesIn } from '../shares.ts';
 import { applyShareCommand } from '../handlers/shares.ts';
 import type { MutableMetadata, MutablePartition, MutableTopic } from '../mutableMetadata.ts';
 import { queueModeOf } from '../queueModes.ts';
@@ -37,6 +39,7 @@ const TYPES = [
   'StageDamagedPartitions',
   'StageQueues',
   'StageJobs',
+  'StageSchedules',
   'FinishTopicRestore',
   'FailTopicRestore',
 ] as const;
@@ -80,6 +83,7 @@ function advance(
       });
     case 'StageQueues':
     case 'StageJobs':
+    case 'StageSchedules':
       if (command.first !== restore.queues.length)
         return refuse('CONFLICT', 'These queues are restored already');
       return update(state, { ...restore, queues: [...restore.queues, ...command.queues] });
@@ -188,6 +192,7 @@ function finish(
     for (const each of groups) restoreGroup(state, topic, partition, each);
   }
   for (const slice of restore.queues) restoreQueue(state, topic, slice);
+  adoptQueues(state, name, restore.queues);
   for (const record of topic.partitions) assertRemoteLog(state, record);
   if (restore.holdsRetention) {
     const heldTopicIds = [...state.tiering.heldTopicIds, topicId].sort((a, b) => a - b);
@@ -229,7 +234,7 @@ function restoreQueue(state: MutableMetadata, topic: MutableTopic, slice: QueueS
     state.shares.has(group) &&
     slice.waiting.mode !== queueModeOf(state, group);
   const { nextOffset, pending, waiting } = isRead
-    ? { nextOffset: slice.waiting.fromOffset, pending: [], waiting: undefined }
+    ? { nextOffset: startOf(slice, slice.waiting), pending: [], waiting: undefined }
     : slice;
   const starts = [{ partition, offset: nextOffset }];
   applyShareCommand(state, {
@@ -254,6 +259,23 @@ function restoreQueue(state: MutableMetadata, topic: MutableTopic, slice: QueueS
   const stored = state.shares.get(share);
   if (stored !== undefined && failed.length > 0)
     state.shares.set(share, withFailedRanges(stored, [...failedRangesIn(stored), ...failed]));
+}
+
+/** Up to level 10, `fromOffset` covers the pending jobs too. */
+function startOf({ pending, untimedReplaceTo }: QueueSlice, { fromOffset }: WaitingJobs): number {
+  if (untimedReplaceTo === undefined) return fromOffset;
+  return Math.min(fromOffset, pending[0]?.from ?? Infinity);
+}
+
+/** Only the slices of a backup from level 11 have `untimedReplaceTo`. The others are converted. */
+function adoptQueues(state: MutableMetadata, topic: string, slices: readonly QueueSlice[]): void {
+  if (!supports(state, 'timedReplacement')) return;
+  for (const { group, partition, untimedReplaceTo } of slices) {
+    const share = state.shares.get({ group, topic, partition });
+    if (share === undefined || share.untimedReplaceTo !== undefined) continue;
+    if (untimedReplaceTo === undefined) upgradeQueues(state, [share]);
+    else if (untimedReplaceTo > 0) state.shares.set(share, { ...share, untimedReplaceTo });
+  }
 }
 
 /** The usual limits apply, and a group that has changed its type since gets nothing. */
