@@ -8,12 +8,12 @@ import { fileProblem } from '../../client/io/userFile.ts';
 
 /**
  * Returns the settings, with what is wrong with them.
- * @param cpuCount - How many CPUs the node can count on.
+ * @param cpuCount - For the default of I/O threads, which are tested only on Linux.
  */
 export async function readNodeConfig(
   argv: readonly string[],
   env = process.env,
-  cpuCount = os.availableParallelism(),
+  cpuCount = process.platform === 'linux' ? os.availableParallelism() : 1,
 ): Promise<ReturnType<typeof resolveConfig>> {
   const input = { argv, env };
   return resolveConfig({

@@ -15,6 +15,7 @@ interface SocketInside {
 
 interface Handle {
   readonly fd?: unknown;
+  readonly close?: () => void;
   readonly useUserBuffer?: (buffer: Uint8Array) => void;
   /** With TLS, the handle of the TCP connection. */
   readonly _parent?: Handle | null;
@@ -42,6 +43,16 @@ export function transportCounters(socket: net.Socket): {
     writtenBytes: bytesWritten - writeQueueSize,
     fd: typeof fd === 'number' ? fd : -1,
   };
+}
+
+/**
+ * Moves a socket to another thread, or closes it. A move takes a file descriptor, and without a
+ * free one, Node.js drops the message silently and keeps the connection open for ever.
+ */
+export function moveOrClose(socket: net.Socket, post: () => void): void {
+  const handle = (socket as unknown as SocketInside)._handle;
+  post();
+  if (typeof handle?.fd === 'number' && handle.fd >= 0) handle.close?.();
 }
 
 /** Where a socket puts what it reads, and whom it tells. */

@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, describe, expect, jest, test } from '@jest/globals';
+import { spawnSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import fs from 'node:fs';
@@ -155,4 +156,19 @@ test('a thread that dies is reported, and its streams close', async () => {
   expect(onFailed).toHaveBeenCalledTimes(1);
   await dying.close(0);
   client.destroy();
+});
+
+test('a socket that cannot move for lack of a file descriptor is closed', () => {
+  const program = `
+    import fs from 'node:fs';
+    import net from 'node:net';
+    import { moveOrClose } from ${JSON.stringify(path.join(__dirname, '../socketShortcuts.ts'))};
+    const server = net.createServer({ pauseOnConnect: true }, (socket) => {
+      try { for (;;) fs.openSync('/dev/null'); } catch {}
+      moveOrClose(socket, () => new MessageChannel().port1.postMessage(socket, [socket]));
+    });
+    server.listen(0, '${HOST}', () =>
+      net.connect(server.address().port, '${HOST}').resume().on('close', () => process.exit(7)));`;
+  const command = ['ulimit -n 100; exec "$0" --input-type=module -e "$1"', process.execPath];
+  expect(spawnSync('sh', ['-c', ...command, program], { timeout: 60_000 }).status).toBe(7);
 });

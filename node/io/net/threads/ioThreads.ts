@@ -13,6 +13,7 @@ import { installSharedCopy } from '../../threads/sharedCopy.ts';
 import { withoutPreloads } from '../../threads/threadOptions.ts';
 import type { TlsGate } from '../../tls/tlsGate.ts';
 import { ReadTurns } from '../readTurns.ts';
+import { moveOrClose } from '../socketShortcuts.ts';
 import type { BulkPort, BulkThreads, Take } from '../tcpNetwork.ts';
 import { PLAIN, type ManagedStream } from '../tcpStream.ts';
 import { Channel, newRing } from './channel.ts';
@@ -63,7 +64,8 @@ export class IoThreads implements BulkThreads {
       move: (socket: net.Socket) => {
         count += 1;
         const message = { type: 'Take', portId, socket } satisfies PortMessage;
-        this.#threadFor(count).worker.postMessage(message, [socket]);
+        const { worker } = this.#threadFor(count);
+        moveOrClose(socket, () => worker.postMessage(message, [socket]));
       },
       close: () => this.#tellAll({ type: 'Close', portId }),
     };
@@ -71,7 +73,8 @@ export class IoThreads implements BulkThreads {
 
   async close(): Promise<void> {
     this.#isClosing = true;
-    for (const { end } of this.#threads) {
+    for (const { worker, end } of this.#threads) {
+      worker.ref();
       end.channel.send({ kind: COMMAND.STOP, id: 0 });
       end.channel.publish(true);
     }
@@ -102,6 +105,7 @@ export class IoThreads implements BulkThreads {
     const end = this.#openEnd(new Channel({ outgoing: commands, incoming: reports, wake }));
     // Node.js takes up to a thousand messages in a row, so the channel is read after them.
     worker.on('message', () => setImmediate(() => end.receive()));
+    worker.unref(); // a node that fails before it listens must be able to exit
     return { worker, end, exited: this.#watch(worker, end) };
   }
 
