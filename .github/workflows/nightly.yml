@@ -31,7 +31,7 @@ jobs:
       matrix:
         command:
           - verify --only workflows site full isolated package containers release examples console sso
-          - verify --only chaos tiering upgrade schemas
+          - verify --only chaos threads tiering upgrade schemas
           - verify --only kafka
           - verify --only k8s
           - verify --only sim tla

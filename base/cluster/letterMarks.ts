@@ -1,6 +1,7 @@
 /**
  * Which offsets of a dead-letter partition a queue has redriven or discarded (ADR 0742). The group
- * `QUEUE.redrive` has them: all below its committed offset, and those that its metadata names. Pure.
+ * `QUEUE.redrive` has them: all below its committed offset, and those that its metadata names.
+ * Pure.
  */
 
 const PREFIX = 'handled:';

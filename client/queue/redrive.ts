@@ -1,4 +1,4 @@
-/** Redrives, discards and lists failed jobs, whether the queue keeps them or has written letters. */
+/** Redrives, discards and lists failed jobs, whether the queue keeps them or has dead letters. */
 import { BOOLEAN, oneOf } from '../../base/arguments.ts';
 import { WalrusError } from '../../base/errors.ts';
 import { counted } from '../../base/text/counted.ts';

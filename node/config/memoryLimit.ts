@@ -36,7 +36,7 @@ export function defaultInFlightBytes(limitBytes: number): number {
 
 /** With fewer CPUs, I/O threads would only take time from the event loop. */
 const IO_CPU_COUNT_MIN = 4;
-/** With TLS, one thread is nearly as busy as the loop, so it takes two. The loop fills no fourth. */
+/** With TLS, one thread is nearly as busy as the loop, so it takes two. A fourth would idle. */
 const IO_THREAD_COUNT_MAX = 3;
 /** The memory limit that allows one more thread. */
 const IO_THREAD_LIMIT_BYTES = 512 * MIB;
