@@ -42,8 +42,11 @@ export const NO_OWNER: StreamHandlers = {
 
 /** The owner of a connection that this side opens. */
 export interface ConnectHandlers extends StreamHandlers {
-  /** It is for many bytes, and may be slower to open and for a lone message. */
-  readonly isBulk?: boolean;
+  /**
+   * Set if it is for bulk data, and may be slower for a lone message: how long it may stay silent
+   * before it opens. That silence tells the other side what it is for.
+   */
+  readonly bulkSilenceMs?: number | undefined;
   onOpen(): void;
 }
 

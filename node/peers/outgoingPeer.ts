@@ -45,7 +45,7 @@ interface LaneOptions {
   readonly trouble: TroubleLog;
   readonly onFailed: () => void;
   /** As `ConnectHandlers`. */
-  readonly isBulk: boolean;
+  readonly bulkSilenceMs: number | undefined;
 }
 
 type State = 'idle' | 'connecting' | 'greeting' | 'ready' | 'resting';
@@ -57,7 +57,7 @@ export class OutgoingPeer {
   readonly #context: PeerContext;
   readonly #trouble: TroubleLog;
   readonly #onFailed: () => void;
-  readonly #isBulk: boolean;
+  readonly #bulkSilenceMs: number | undefined;
   #state: State = 'idle';
   #stream: ByteStream | undefined;
   /** Of the present connection. */
@@ -80,8 +80,9 @@ export class OutgoingPeer {
    */
   #hasSpoken = false;
 
-  constructor(address: string, context: PeerContext, { trouble, onFailed, isBulk }: LaneOptions) {
-    this.#isBulk = isBulk;
+  constructor(address: string, context: PeerContext, options: LaneOptions) {
+    const { trouble, onFailed, bulkSilenceMs } = options;
+    this.#bulkSilenceMs = bulkSilenceMs;
     this.#onFailed = onFailed;
     this.#address = address;
     this.#context = context;
@@ -195,7 +196,7 @@ export class OutgoingPeer {
     });
     const handlers = {
       stream: undefined as ByteStream | undefined,
-      isBulk: this.#isBulk,
+      bulkSilenceMs: this.#bulkSilenceMs,
       onOpen: () => {
         if (this.#isPresent(handlers.stream)) this.#greet();
       },

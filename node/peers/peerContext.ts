@@ -38,7 +38,7 @@ export interface PeerTransportOptions {
   readonly local: () => LocalPeer;
   /** How many bytes may wait for one peer (setting `maxPeerQueueBytes`). */
   readonly maxQueueBytes?: number;
-  /** Whether the network has faster connections for bulk data (`ConnectHandlers.isBulk`). */
+  /** Whether the network has faster connections for bulk data (`ConnectHandlers`). */
   readonly hasBulkLane?: boolean;
   /** The largest message. */
   readonly maxMessageBytes?: number;

@@ -133,7 +133,9 @@ describe('StreamPeerTransport over a network in memory', () => {
     a.transport.sendUrgent(b.address, [encodeUtf8('urgent')]);
     clock.advance(1);
     expect([b.received.length, network.connectCount]).toEqual([2, 3]);
-    const lane = network.streams.find(({ handlers }) => Reflect.get(handlers!, 'isBulk') === true)!;
+    const lane = network.streams.find(
+      ({ handlers }) => Reflect.get(handlers!, 'bulkSilenceMs') > 0,
+    )!;
     const write = jest.spyOn(lane, 'write');
     const usesLane = (send: () => void): boolean => {
       write.mockClear();

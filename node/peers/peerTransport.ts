@@ -49,6 +49,12 @@ const USUAL = 0;
 const URGENT = 1;
 const LARGE = 2;
 const BULK = 3;
+/**
+ * The other side must accept a connection while it is silent, and is busiest just when bulk data
+ * begins. Nothing waits for the bulk lane, but the first large message does for its own.
+ */
+const BULK_SILENCE_MS = 2000;
+const LARGE_SILENCE_MS = 250;
 /** A smaller message costs the event loop no more than its way through a thread would. */
 export const BULK_BYTES_MIN = 32 * KIB;
 /** After this long without such a message, small ones take the shorter way again. */
@@ -236,9 +242,9 @@ export class StreamPeerTransport implements PeerTransport {
     const onFailed = (): void => {
       for (const each of lanes) each.siblingFailed();
     };
-    const lane = (isBulk: boolean): OutgoingPeer =>
-      new OutgoingPeer(address, this.#context, { trouble, onFailed, isBulk });
-    const lanes: Lanes = [lane(false), lane(false), lane(true), lane(true)];
+    const lane = (bulkSilenceMs?: number): OutgoingPeer =>
+      new OutgoingPeer(address, this.#context, { trouble, onFailed, bulkSilenceMs });
+    const lanes: Lanes = [lane(), lane(), lane(LARGE_SILENCE_MS), lane(BULK_SILENCE_MS)];
     this.#outgoing.set(address, lanes);
     return lanes;
   }

@@ -35,7 +35,7 @@ import type { Reader } from './socketShortcuts.ts';
 import { PLAIN, TcpStream, connectionError } from './tcpStream.ts';
 import type { Arrival, ManagedStream } from './tcpStream.ts';
 import type { Dial } from './threads/messages.ts';
-import { BULK_SILENCE_MS, type Place, moveIfSilent } from './threads/placement.ts';
+import { type Place, moveIfSilent } from './threads/placement.ts';
 import type { Certificates } from '../tls/certificates.ts';
 import type { TlsGate } from '../tls/tlsGate.ts';
 
@@ -112,24 +112,21 @@ export class TcpNetwork implements Network {
     certificates: Certificates | null = null,
   ): ByteStream {
     const { threads } = this.#options;
-    if (threads === null || handlers.isBulk !== true || this.#isClosed)
-      return this.#dial(address, handlers, certificates?.context ?? null, 0);
-    const stream = threads.connect({ address, material: certificates?.material ?? null });
+    const { bulkSilenceMs: silenceMs } = handlers;
+    if (threads === null || silenceMs === undefined || this.#isClosed)
+      return this.dial(address, handlers, certificates?.context ?? null, 0);
+    const stream = threads.connect({
+      address,
+      silenceMs,
+      material: certificates?.material ?? null,
+    });
     this.#keep(stream);
     stream.own(handlers);
     return stream;
   }
 
-  /** Connects from this thread, and is silent at first, so that the other side moves it too. */
-  connectForBulk(
-    address: string,
-    handlers: ConnectHandlers,
-    context: tls.SecureContext | null,
-  ): ByteStream {
-    return this.#dial(address, handlers, context, BULK_SILENCE_MS);
-  }
-
-  #dial(
+  /** Connects from this thread, and opens after a silence. */
+  dial(
     address: string,
     handlers: ConnectHandlers,
     context: tls.SecureContext | null,

@@ -55,7 +55,7 @@ export class PeerNetwork implements Network {
   #watched(address: string, handlers: ConnectHandlers): ConnectHandlers {
     let isOpen = false;
     return {
-      isBulk: handlers.isBulk === true,
+      bulkSilenceMs: handlers.bulkSilenceMs,
       onOpen: () => {
         isOpen = true;
         handlers.onOpen();

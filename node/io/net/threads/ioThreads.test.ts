@@ -62,7 +62,7 @@ function greet(address: string, isBulk: boolean, isSecure: boolean): Promise<Byt
   return new Promise((resolve, reject) => {
     const handlers = {
       ...NO_OWNER,
-      isBulk,
+      bulkSilenceMs: isBulk ? 250 : undefined,
       onOpen: () => stream.write(Buffer.from('hello')),
       onData: () => resolve(stream),
       onClose: (error: Error | null) => reject(error ?? new Error('closed')),

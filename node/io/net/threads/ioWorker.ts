@@ -30,8 +30,8 @@ const end = new ThreadEnd({
   }),
   region,
   clock: new RealClock(),
-  connect: ({ address, material }, handlers) =>
-    network.connectForBulk(address, handlers, material && tls.createSecureContext(material)),
+  connect: ({ address, material, silenceMs }, handlers) =>
+    network.dial(address, handlers, material && tls.createSecureContext(material), silenceMs),
   onStop: () => process.exit(),
 });
 

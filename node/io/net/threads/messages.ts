@@ -60,6 +60,8 @@ export type ThreadChannel = Channel<Report, Command>;
 
 export interface Dial {
   readonly address: string;
+  /** As `ConnectHandlers.bulkSilenceMs`. */
+  readonly silenceMs: number;
   /** null: without TLS. */
   readonly material: TlsMaterialOptions | null;
 }

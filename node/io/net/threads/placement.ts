@@ -6,9 +6,8 @@
  */
 import type net from 'node:net';
 
-export const BULK_SILENCE_MS = 250;
-/** The rest of that time is for an event loop that accepts the connection late. */
-const MOVED_AFTER_MS = BULK_SILENCE_MS / 5;
+/** The rest of the silence is for an event loop that accepts the connection late. */
+const MOVED_AFTER_MS = 50;
 
 interface Places {
   readonly move: (socket: net.Socket) => void;
