@@ -164,6 +164,11 @@ export const JOB_BUGS: readonly PlantedBug[] = [
         find: 'atMs <= wallMs ? -Infinity : nowMs + atMs - wallMs',
         replace: 'Math.min(nowMs, wallMs)',
       },
+      {
+        file: `${SHARES}/schedule.ts`,
+        find: 'status.atMs <= this.#follower.confirmedMs',
+        replace: 'true',
+      },
     ],
   },
   {
