@@ -41,18 +41,30 @@ describe('SharedRegion', () => {
     expect(take(region, 256)).toHaveLength(256 * KIB);
   });
 
-  test('rejects a second return, a return during a loan, and a loan after the return', () => {
+  test('rejects a second return, a partial one, and a loan after the return', () => {
     const region = new SharedRegion(8 * KIB);
     const buffer = take(region, 4);
     const part = buffer.subarray(KIB, 3 * KIB);
     expect(region.lend(part)).toBe(true);
-    expect(() => region.give(buffer)).toThrow('only when no thread uses it');
     region.endLoan(part);
     expect(() => region.endLoan(part)).toThrow('A loan ends once');
     expect(() => region.give(part)).toThrow('given back whole');
     region.give(buffer);
     expect(() => region.give(buffer)).toThrow('given back once');
     expect(() => region.lend(part)).toThrow('after it was given back');
+  });
+
+  test('reuses a buffer that is given back during loans only after the last one', () => {
+    const region = new SharedRegion(4 * KIB);
+    const buffer = take(region, 4);
+    const parts = [buffer.subarray(0, KIB), buffer.subarray(KIB)];
+    for (const part of parts) region.lend(part);
+    region.give(buffer);
+    for (const part of parts) {
+      expect([region.take(4 * KIB), region.take(KIB)]).toEqual([null, null]);
+      region.endLoan(part);
+    }
+    expect(region.take(4 * KIB)).toBe(buffer);
   });
 
   test('reuses a dropped buffer only when no view of it is left', async () => {

@@ -4,7 +4,8 @@
  *
  * A buffer that is reused too early sends another client's records, so these rules are asserted:
  * - A buffer is free, or has one owner, who gives it back once.
- * - Only an owned buffer is lent to a thread, and it is given back only after its last loan.
+ * - Only an owned buffer is lent to a thread, and it is reused only after its last loan. Its owner
+ *   may give it back before that: a peer's response can overtake the thread's report.
  *
  * An owner in doubt drops its buffer, as with any other (bufferPool.ts). Each buffer therefore has
  * a handle of its own to the memory, which all its views refer to. When the garbage collector has
@@ -26,6 +27,8 @@ interface Extent {
 interface Slot extends Extent {
   isOwned: boolean;
   loanCount: number;
+  /** The buffer, while it has been given back and is still lent. */
+  returned: Uint8Array | null;
 }
 
 export class SharedRegion {
@@ -56,7 +59,9 @@ export class SharedRegion {
     const buffer = this.#spares.get(sizeBytes)?.pop();
     if (buffer === undefined) return this.#cut(sizeBytes) ?? this.#cutAfterMerging(sizeBytes);
     this.#looseBytes -= sizeBytes;
-    (this.#slotOf(buffer) as Slot).isOwned = true;
+    const slot = this.#slotOf(buffer) as Slot;
+    assert(!slot.isOwned && slot.loanCount === 0, 'A buffer is reused only when nobody uses it');
+    slot.isOwned = true;
     return buffer;
   }
 
@@ -65,11 +70,10 @@ export class SharedRegion {
     const slot = this.#slotOf(buffer);
     if (slot === undefined) return false;
     assert(slot.isOwned, 'A buffer is given back once');
-    assert(slot.loanCount === 0, 'A buffer is given back only when no thread uses it');
     assert(buffer.length === slot.end - slot.start, 'A buffer is given back whole');
     slot.isOwned = false;
-    this.#spares.getOrInsertComputed(buffer.length, () => []).push(buffer);
-    this.#looseBytes += buffer.length;
+    if (slot.loanCount === 0) this.#spare(buffer);
+    else slot.returned = buffer;
     return true;
   }
 
@@ -98,6 +102,14 @@ export class SharedRegion {
     const slot = this.#slotOf(bytes);
     assert(slot !== undefined && slot.loanCount > 0, 'A loan ends once');
     slot.loanCount -= 1;
+    if (slot.loanCount > 0 || slot.returned === null) return;
+    this.#spare(slot.returned);
+    slot.returned = null;
+  }
+
+  #spare(buffer: Uint8Array): void {
+    this.#spares.getOrInsertComputed(buffer.length, () => []).push(buffer);
+    this.#looseBytes += buffer.length;
   }
 
   /** The length comes first: V8 moves a small array out of its heap when asked for the buffer. */
@@ -115,7 +127,7 @@ export class SharedRegion {
     if (end === extent.end) this.#extents.splice(index, 1);
     else this.#extents[index] = { start: end, end: extent.end };
     const handle = structuredClone(this.memory);
-    const slot = { start, end, isOwned: true, loanCount: 0 };
+    const slot = { start, end, isOwned: true, loanCount: 0, returned: null };
     this.#slots.set(handle, slot);
     this.#dropped.register(handle, slot, slot);
     return new Uint8Array(handle, start, sizeBytes);

@@ -3,7 +3,7 @@ import { afterAll, beforeAll, beforeEach, expect, test } from '@jest/globals';
 import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
-import { connect } from '../../client/index.ts';
+import { connect, connectText } from '../../client/index.ts';
 import type { Client } from '../../client/index.ts';
 import { Cluster, WHOLE_MS_MAX } from '../launcher/cluster.ts';
 import { type NodeProcess, WITH_IO_THREADS } from '../launcher/nodeProcess.ts';
@@ -13,6 +13,8 @@ import { readBack } from '../load/readBack.ts';
 
 const TEST_MS_MAX = 180_000;
 const SEGMENT_RECORDS = 50;
+/** Long enough for the nodes to open their connections for bulk data, and to use them. */
+const BULK_LANE_MS = 4000;
 const VALUES = Array.from({ length: 2 * SEGMENT_RECORDS }, (_, i) => `record ${i}`);
 const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'walrus-guarantees-'));
 let cluster: Cluster;
@@ -157,6 +159,27 @@ test(
     await Promise.all([one.kill(), two.kill()]);
     expect(await read(three, 'emptied', VALUES.length)).toEqual(VALUES);
     for (const node of [one, two]) cluster.startNode(node);
+  },
+  TEST_MS_MAX,
+);
+
+test(
+  'writes of mixed sizes through every node are stored as they were sent',
+  async () => {
+    await cluster.createTopic('mixed');
+    const values: string[] = [];
+    // The large ones keep the nodes' messages in I/O threads, whose reports a verdict overtakes.
+    const endMs = performance.now() + BULK_LANE_MS;
+    const clients = cluster.addresses.map((each) => connectText(each));
+    while (performance.now() < endMs || values.length < 300) {
+      const index = values.length;
+      values.push(`${index} `.padEnd(index % 4 === 0 ? 40_000 : 2000, String(index % 10)));
+      const request = { type: 'PUT', topic: 'mixed', payload: values[index]! } as const;
+      expect(await clients[index % clients.length]!.send(request)).toMatchObject({ type: 'OK' });
+    }
+    for (const each of clients) each.close();
+    const stored = await read(cluster.nodes[0]!, 'mixed', values.length);
+    expect([stored.join() === values.join(), cluster.failures]).toEqual([true, []]);
   },
   TEST_MS_MAX,
 );

@@ -72,11 +72,12 @@ test('parts in the shared region are lent until their commit is done', async () 
     { kind: 'write', path: 'lent', position: 0, parts: small },
     { kind: 'write', path: 'lent', position, parts: large },
   ]);
-  expect(() => region.give(shared)).toThrow('only when no thread uses it');
+  region.give(shared);
+  expect(region.take(MIB)).toBeNull();
   expect(await done).toMatchObject({ error: null, doneCount: 2 });
   const stored = fs.readFileSync(path.join(root, 'lent'));
   expect(stored.equals(Buffer.concat([...small, ...large]))).toBe(true);
-  expect(region.give(shared)).toBe(true);
+  expect(region.take(MIB) === shared).toBe(true);
 });
 
 test('operations return their results', async () => {
