@@ -25,6 +25,12 @@ export class ResponseBuffers implements BufferSource {
     this.#adopted.push(buffer);
   }
 
+  /** Takes over the buffers of a part of the response. */
+  include(part: ResponseBuffers): void {
+    this.#taken = this.#taken.concat(part.#taken.splice(0));
+    this.#adopted = this.#adopted.concat(part.#adopted.splice(0));
+  }
+
   /** Nothing reads the response any more, or what was taken for it is not used. */
   release(): void {
     for (const buffer of this.#taken.splice(0)) this.pool.give(buffer);

@@ -3,6 +3,7 @@
  * local replica if there is one, and otherwise from another node, one hop away. Either way, the
  * leader confirms the high watermark first.
  */
+import { ResponseBuffers } from '../../../base/binary/responseBuffers.ts';
 import { WalrusError } from '../../../base/errors.ts';
 import { MIB } from '../../../base/units.ts';
 import type { FetchResponse } from '../../../protocol/client/fetch.ts';
@@ -50,9 +51,11 @@ export class Fetcher {
       const loop = new FetchLoop(this.#steps, { ...request, isCommitted: true }, reservation);
       return loop.run().finally(() => reservation.buffers.release());
     });
-    rpc.handle(PEER_FETCH, async (request) => {
+    rpc.handle(PEER_FETCH, async (request, _from, sent) => {
       const reservation = privateReservation(buffers, NODE_BYTES_MAX);
-      return { results: await new FetchLoop(this.#steps, request, reservation, true).run() };
+      const results = await new FetchLoop(this.#steps, request, reservation, true).run();
+      if (sent instanceof ResponseBuffers) sent.include(reservation.buffers);
+      return { results };
     });
   }
 
