@@ -234,7 +234,7 @@ export class Client {
   async queue(options: QueueOptions): Promise<Queue> {
     const checked = checkQueueOptions(options);
     const { topic, signal } = checked;
-    const series = new Series(this.#context.world, checked);
+    const series = await Series.of(this.#context.world, checked);
     await abortable(checked, () => this.#context.metadata.refresh(topic));
     await abortable(checked, () => this.#queueAdmin.prepare(checked));
     try {

@@ -209,7 +209,7 @@ export class Queue<Value = Buffer, Key = Buffer> {
         this.#series.doubt();
         await sleep(clock, backOffMs(this.#world, failures));
       } else {
-        this.#series.mend((error) => this.#report(error));
+        this.#series.restartEnded((error) => this.#report(error));
         lacksSlots = response.lacksSlots === true;
         if (response.deliveries.length > 0) await this.#take(response, askedMs, handler);
       }

@@ -8,7 +8,7 @@ import type { ClientWorld } from '../../world.ts';
 import type { Claim } from '../job.ts';
 import type { QueueOptions } from '../queueOptions.ts';
 import { type Occurrence, recordOf } from './occurrence.ts';
-import { type NextRun, parseSchedule } from './schedule.ts';
+import type { NextRun } from './schedule.ts';
 
 /**
  * During a deployment, a run that is not on this worker's schedule may be on another's. So it is
@@ -26,16 +26,21 @@ export class Series {
   #producer: Producer | null = null;
   #isInDoubt = false;
 
-  /** @throws {WalrusError} INVALID_CONFIG */
-  constructor(world: ClientWorld, { group, recurring = {} }: QueueOptions) {
+  private constructor(world: ClientWorld, group: string, schedules: ReadonlyMap<string, NextRun>) {
     this.#world = world;
     this.#group = group;
-    this.#schedules = new Map(
-      Object.entries(recurring).map(([name, schedule]) => [
-        name,
-        parseSchedule(name, schedule, world.clock.wallMs()),
-      ]),
-    );
+    this.#schedules = schedules;
+  }
+
+  /** @throws {WalrusError} INVALID_CONFIG */
+  static async of(world: ClientWorld, { group, recurring = {} }: QueueOptions): Promise<Series> {
+    const schedules = new Map<string, NextRun>();
+    for (const [name, schedule] of Object.entries(recurring)) {
+      // Most programs have no recurring job, and need not load the cron parser.
+      const { parseSchedule } = await import('./schedule.ts');
+      schedules.set(name, parseSchedule(name, schedule, world.clock.wallMs()));
+    }
+    return new Series(world, group, schedules);
   }
 
   /** Stores the next run of each job. A worker without any needs no right to write. */
@@ -55,7 +60,7 @@ export class Series {
   }
 
   /** Once the cluster responds again, starts each series that may have ended meanwhile. */
-  mend(onError: (error: unknown) => void): void {
+  restartEnded(onError: (error: unknown) => void): void {
     if (!this.#isInDoubt) return;
     this.#isInDoubt = false;
     for (const [name, next] of this.#schedules) {

@@ -74,7 +74,7 @@ function waitingStatusOf({ label, retryAtMs }: PendingRange): WaitingStatus {
   }
 }
 
-/** A lock does not store that its job was abandoned once, so a new leader counts that anew. */
+/** A lock does not store that its job was abandoned once, so a new leader counts that again. */
 export function suspicionOf({ state, label }: PendingRange): Suspicion {
   if (state === 'Locked') return label.endsWith(ALONE_SUFFIX) ? 'suspect' : 'none';
   return state === 'Waiting' && (label === 'abandoned' || label === 'suspect') ? label : 'none';
