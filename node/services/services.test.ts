@@ -36,6 +36,8 @@ const OPEN = [
   'queueAdmin.configured',
   'groups.listCoordinated',
   'transactions.list',
+  'deadLetters.queueOf',
+  'access.acceptsAcls',
   'access.isLimited',
   'access.operations',
   'schemas.isEnabled',
