@@ -1,4 +1,4 @@
-// `npm run e2e:console`: Chromium and curl against real clusters (docs/testing.md).
+// `npm run e2e:console`: Chromium and curl against real clusters (docs/internals/testing.md).
 import base from './jest.config.mjs';
 
 export default {

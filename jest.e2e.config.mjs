@@ -1,4 +1,5 @@
-// `npm run e2e`: tests on a real Kubernetes (docs/testing.md). `npm test` knows nothing of them.
+// `npm run e2e`: tests on a real Kubernetes (docs/internals/testing.md). `npm test` knows nothing
+// of them.
 import base from './jest.config.mjs';
 
 export default {

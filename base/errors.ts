@@ -1,7 +1,7 @@
 /**
  * Expected failures: what a user, a network or a disk can cause. Each has a code of this union, a
- * line in docs/errors.md and, when it crosses the wire, a number in protocol/errorCodes.ts (a test
- * compares the three). Bugs are assertions instead (assert.ts).
+ * line in docs/reference/errors.md and, when it crosses the wire, a number in
+ * protocol/errorCodes.ts (a test compares the three). Bugs are assertions instead (assert.ts).
  */
 
 /** Every code, and whether a retry can help. */

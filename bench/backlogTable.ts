@@ -1,4 +1,4 @@
-/** Writes the results of the item `backlog` into docs/benchmarks.md and the README. */
+/** Writes the results of the item `backlog` into docs/reference/benchmarks.md and the README. */
 import path from 'node:path';
 import { rewriteMarked } from './documents.ts';
 import { KAFKA_NAME } from './kafkaDriver.ts';
@@ -23,7 +23,7 @@ export function writeBacklog(
       const kafka = figures.find((each) => each.label === `${KAFKA_NAME}, ${what}`);
       return [what, unit, fullNumber(spread.median), fullNumber(kafka?.spread.median ?? NaN)];
     });
-  rewriteMarked(path.join(root, 'docs/benchmarks.md'), 'backlog', [
+  rewriteMarked(path.join(root, 'docs/reference/benchmarks.md'), 'backlog', [
     heading,
     table(['Backlog', 'Unit', 'Walrus', KAFKA_NAME], rows),
   ]);

@@ -1,4 +1,4 @@
-/** Writes the results of contests into docs/benchmarks.md. */
+/** Writes the results of contests into docs/reference/benchmarks.md. */
 import path from 'node:path';
 import { rewriteMarked } from './documents.ts';
 import { table } from './report.ts';
@@ -33,5 +33,8 @@ export function writeContests(
     'In the worst round',
     'In the best round',
   ];
-  rewriteMarked(path.join(root, 'docs/benchmarks.md'), section, [heading, table(head, rows)]);
+  rewriteMarked(path.join(root, 'docs/reference/benchmarks.md'), section, [
+    heading,
+    table(head, rows),
+  ]);
 }

@@ -1,5 +1,6 @@
 /**
- * `npm run bench`: every target beside its baseline, by turns, in one run. See docs/benchmarks.md.
+ * `npm run bench`: every target beside its baseline, by turns, in one run. See
+ * docs/reference/benchmarks.md.
  */
 import fs from 'node:fs';
 import os from 'node:os';

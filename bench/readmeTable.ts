@@ -1,4 +1,7 @@
-/** The README's one table: an excerpt of docs/benchmarks.md, whichever benchmark has run last. */
+/**
+ * The README's one table: an excerpt of docs/reference/benchmarks.md, whichever benchmark has run
+ * last.
+ */
 import fs from 'node:fs';
 import path from 'node:path';
 import { rewriteMarked } from './documents.ts';
@@ -21,7 +24,7 @@ const RATIO_COLUMN = HEADER.length;
 type Cells = readonly string[];
 
 export function writeReadmeTable(root: string): void {
-  const page = fs.readFileSync(path.join(root, 'docs/benchmarks.md'), 'utf8');
+  const page = fs.readFileSync(path.join(root, 'docs/reference/benchmarks.md'), 'utf8');
   const speeds = readSection(page, 'headline');
   const everyday = readSection(page, 'everyday');
   const backlog = readSection(page, 'backlog');

@@ -1,5 +1,6 @@
 /**
- * Results as text: tables in Markdown, to be read as they are and to be kept in docs/benchmarks.md.
+ * Results as text: tables in Markdown, to be read as they are and to be kept in
+ * docs/reference/benchmarks.md.
  */
 import type { ComparisonResult, MeasurementResult, Side } from './run.ts';
 import { shortNumber } from './stats.ts';

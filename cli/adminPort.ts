@@ -1,4 +1,4 @@
-/** Requests of the admin API to a node's http port (docs/admin-api.md). */
+/** Requests of the admin API to a node's http port (docs/reference/admin-api.md). */
 import { ERROR_CODES, WalrusError } from '../base/errors.ts';
 import type { ErrorCode } from '../base/errors.ts';
 import type { AdminError } from '../protocol/admin/types.ts';

@@ -61,8 +61,8 @@ function cut(input: string, chunkBytes: number, keepsDelimiter = false): string[
 }
 
 describe('the command line', () => {
-  test('docs/cli.md is generated from the table', () => {
-    const file = path.join(__dirname, '..', 'docs', 'cli.md');
+  test('docs/reference/cli.md is generated from the table', () => {
+    const file = path.join(__dirname, '..', 'docs', 'reference', 'cli.md');
     if (process.env['UPDATE_GOLDEN'] === '1') writeFileSync(file, cliDocument(commands));
     const plain = (text: string) => text.replaceAll(/[ -]+/g, ' ').trim();
     expect(plain(readFileSync(file, 'utf8'))).toBe(plain(cliDocument(commands)));
@@ -77,8 +77,8 @@ describe('the command line', () => {
     expect(taken).toEqual([]);
   });
 
-  test('docs/errors.md names commands and flags that exist', () => {
-    const text = readFileSync(path.join(__dirname, '..', 'docs', 'errors.md'), 'utf8');
+  test('docs/reference/errors.md names commands and flags that exist', () => {
+    const text = readFileSync(path.join(__dirname, '..', 'docs', 'reference', 'errors.md'), 'utf8');
     const lines = [...text.matchAll(/`walrus ([a-z -]*[a-z])/g)].map(([, words = '']) => words);
     expect(lines.length).toBeGreaterThan(5);
     expect(lines.filter((words) => findCommand(commands, words.split(' ')) === null)).toEqual([]);

@@ -1,6 +1,6 @@
 /**
- * The parts of a command. Its arguments and flags are data, which parsing, help and docs/cli.md are
- * made from.
+ * The parts of a command. Its arguments and flags are data, which parsing, help and
+ * docs/reference/cli.md are made from.
  */
 import type { Client, ClientOptions, TlsOptions } from '../client/index.ts';
 import type { Ask, Hints, Output } from './output/output.ts';

@@ -73,8 +73,8 @@ describe('the CustomResourceDefinitions', () => {
     expect(kinds).not.toContain('CustomResourceDefinition');
   });
 
-  test('docs/kubernetes-reference.md is generated from them: run `npm run crds`', () => {
-    const file = path.join(ROOT, 'docs', 'kubernetes-reference.md');
+  test('docs/reference/kubernetes-reference.md is generated from them: run `npm run crds`', () => {
+    const file = path.join(ROOT, 'docs', 'reference', 'kubernetes-reference.md');
     expect(fs.readFileSync(file, 'utf8')).toBe(referenceDocument());
   });
 

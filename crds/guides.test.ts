@@ -42,7 +42,7 @@ test("the here-document in the chart's notes ends before the next command", () =
 
 test('no documented command depends on the order of the containers', () => {
   const lines = shell(
-    'cat README.md docs/*.md helm/walrus/README.md helm/walrus/templates/NOTES.txt',
+    'cat README.md docs/*.md docs/reference/*.md docs/internals/*.md helm/walrus/README.md helm/walrus/templates/NOTES.txt',
   ).split('\n');
   const commands = lines.flatMap((line) => line.match(/kubectl [^`]*/g) ?? []);
   const usesFirst = (command: string): boolean =>

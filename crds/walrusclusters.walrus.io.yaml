@@ -2388,7 +2388,7 @@ spec:
                       type:
                         maxLength: 64
                         type: string
-                        description: "The type of the condition: see docs/kubernetes-reference.md."
+                        description: "The type of the condition: see docs/reference/kubernetes-reference.md."
                       status:
                         type: string
                         enum:

@@ -6,9 +6,11 @@ import { NO_ERROR, WIRE_ERROR_NUMBERS, errorCodeOf, wireNumberOf } from './error
 
 const codes = Object.keys(ERROR_CODES) as ErrorCode[];
 
-/** The rows of the table in docs/errors.md: number, code, retriable, meaning, what to do. */
+/**
+ * The rows of the table in docs/reference/errors.md: number, code, retriable, meaning, what to do.
+ */
 function documentedRows(): string[][] {
-  const text = readFileSync('docs/errors.md', 'utf8');
+  const text = readFileSync('docs/reference/errors.md', 'utf8');
   return text
     .split('\n')
     .filter((line) => /^\| \d+ \|/.test(line))
@@ -33,7 +35,7 @@ describe('error codes', () => {
     expect(Object.keys(WIRE_ERROR_NUMBERS).sort()).toEqual([...codes].sort());
   });
 
-  test('are documented in docs/errors.md: number, code, retriable, a meaning and a remedy', () => {
+  test('are documented in docs/reference/errors.md: number, code, retriable, a meaning and a remedy', () => {
     const rows = documentedRows();
     const documented = rows.map(([number, code, retriable]) => [number, code, retriable]);
     const expected = Object.entries(WIRE_ERROR_NUMBERS)

@@ -1,6 +1,6 @@
 /**
  * The number of each error code in the protocols. 0 is success. Numbers never change and are never
- * reused, even if a code is removed. docs/errors.md lists them (a test compares).
+ * reused, even if a code is removed. docs/reference/errors.md lists them (a test compares).
  */
 import type { ErrorCode } from '../base/errors.ts';
 

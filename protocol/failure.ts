@@ -1,6 +1,6 @@
 /**
  * A WalrusError on the wire, where a response's error number is not 0. Whether it may be retried
- * follows from the code (docs/errors.md).
+ * follows from the code (docs/reference/errors.md).
  *
  * | size | field   | notes                                                                            |
  * |------|---------|----------------------------------------------------------------------------------|

@@ -30,7 +30,7 @@ import { TEXT_COMMANDS, encodeTextCommand, encodeTextReply, parseTextCommand } f
 import type { TextReply } from './text.ts';
 import { NAME_LENGTH_MAX } from '../base/cluster/limits.ts';
 
-const doc = readFileSync('docs/protocol.md', 'utf8');
+const doc = readFileSync('docs/reference/protocol.md', 'utf8');
 
 /** The text of a section, by its heading. */
 function section(heading: string): string {
@@ -79,7 +79,7 @@ function requestTable(apis: readonly AnyApi[]): string {
   );
 }
 
-describe('docs/protocol.md', () => {
+describe('docs/reference/protocol.md', () => {
   test('has every field of a record batch at its place', () => {
     const documented = rows(section('## Record batches'), /^\d+$/).map(([at, , field]) => [
       field,
@@ -106,7 +106,7 @@ describe('docs/protocol.md', () => {
     const documented = doc.slice(from, doc.indexOf('\n\n', from));
     if (process.env['UPDATE_GOLDEN'] === '1')
       writeFileSync(
-        'docs/protocol.md',
+        'docs/reference/protocol.md',
         doc.replace(documented, () => table),
       );
     else expect(documented).toBe(table);
@@ -215,7 +215,7 @@ async function runAgainstServer(program: string, script: string): Promise<string
   return printed;
 }
 
-describe('the socket scripts of docs/protocol.md', () => {
+describe('the socket scripts of docs/reference/protocol.md', () => {
   const directory = mkdtempSync(join(tmpdir(), 'walrus-doc-'));
   afterAll(() => rmSync(directory, { recursive: true }));
 

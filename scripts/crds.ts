@@ -23,7 +23,7 @@ const DEFINITIONS = [
   ['walrususers.walrus.io.yaml', 'userSchema.ts', userResourceDefinition()],
 ] as const;
 
-write(path.join('docs', 'kubernetes-reference.md'), referenceDocument());
+write(path.join('docs', 'reference', 'kubernetes-reference.md'), referenceDocument());
 for (const [name, source, definition] of DEFINITIONS) {
   // `helm show crds` in Helm 3 joins the files without a separator.
   const header = `---\n# Made by \`npm run crds\` from operator/api/schemas/${source}.\n`;

@@ -12,6 +12,13 @@ const ROOT = path.resolve(__dirname, '..');
 const IGNORED_FOLDER = /^(\..*|node_modules|dist)$/;
 const PRODUCT_FILE =
   /^(base|cli|client|console|crds|doctor|helm|mirror|node|operator|protocol)\/.*\.(tsx?|mjs|yaml|json|tpl|txt)$/;
+const SOURCE_FILE = /\.(tsx?|mjs|yaml|tpl|txt|sh|tla)$/;
+/** These tests make up pages. */
+const NAMES_MISSING_PAGES = [
+  'cli/commands/docs.test.ts',
+  'scripts/docs.test.ts',
+  'scripts/site/pages.test.ts',
+];
 /** `docs/PAGE.md`, `docs/PAGE.md#ANCHOR`, or `"TITLE" in docs/PAGE.md`. */
 const REFERENCE = /(?:"([^"\n]+)" in |(?<![\w/]))(docs\/[\w/-]+\.md(?:#[\w-]+)?)/g;
 
@@ -96,16 +103,33 @@ test('`walrus docs` opens every page and section that the product names', () => 
   expect(problems).toEqual([]);
 });
 
+test('every page and anchor that code, tests and manifests name is at that path', () => {
+  const broken = filesIn('.')
+    .filter((file) => SOURCE_FILE.test(file) && !NAMES_MISSING_PAGES.includes(file))
+    .flatMap((file) =>
+      [...read(file).matchAll(REFERENCE)]
+        .filter(([, , page = '']) => !resolves('README.md', page))
+        .map(([reference]) => `${file}: ${reference}`),
+    );
+  expect(broken).toEqual([]);
+});
+
 test('`walrus docs operations ALERT` opens the runbook of every alert', () => {
   const alerts = read('helm/walrus-alerts.yaml').match(/(?<=alert: )\w+/g) ?? [];
   expect(alerts).toContain('WalrusRecordsLost');
   expect(alerts.flatMap((alert) => problemsOf(`operations#${alert}`))).toEqual([]);
 });
 
-test.each(['docs', 'docs/adr'])('%s/README.md lists every page', (folder) => {
-  const listed = ['README.md', ...relativeLinksOf(`${folder}/README.md`)];
-  const pages = fs.readdirSync(path.join(ROOT, folder)).filter((name) => name.endsWith('.md'));
-  expect(pages.filter((name) => !listed.includes(name))).toEqual([]);
+test.each([
+  ['docs/README.md', ['docs', 'docs/reference', 'docs/internals']],
+  ['docs/adr/README.md', ['docs/adr']],
+])('%s lists every page of %j', (index, folders) => {
+  const listed = [index, ...relativeLinksOf(index).map((link) => targetOf(index, link))];
+  const pages = fs.globSync(
+    folders.map((folder) => `${folder}/*.md`),
+    { cwd: ROOT },
+  );
+  expect(pages.filter((page) => !listed.includes(page))).toEqual([]);
 });
 
 test.each([

@@ -1,7 +1,8 @@
 /**
  * Every topic config, under its Kafka name. This declaration drives the metadata, Kafka's APIs, the
- * client library, the command line, the WalrusTopic and docs/kafka-topic-configs.md. Nodes validate
- * commands with it, so a new name or a newly allowed value needs a new feature level.
+ * client library, the command line, the WalrusTopic and docs/reference/kafka-topic-configs.md.
+ * Nodes validate commands with it, so a new name or a newly allowed value needs a new feature
+ * level.
  */
 import { BOOLEAN, LONG_MAX, RATIO, int, listOf, long, word } from './configTypes.ts';
 import type { ConfigType } from './configTypes.ts';

@@ -24,14 +24,14 @@ const USAGE = `npm run bench -- --everyday|--capacity [options]: 30 services on 
   --seconds N        of a round, default 30, or 5 with --capacity
   --warm-up N        the most seconds of load until a cluster's costs are level, default 400
   --data-dir DIR     a directory on the disk to be measured, default: the temporary one
-  --no-write         leaves README.md and docs/benchmarks.md alone
+  --no-write         leaves README.md and docs/reference/benchmarks.md alone
 `;
 const SETUP = { nodeCount: 3, hasTls: false };
 /** In shorter rounds, noise hides that a JVM is still gaining. */
 const WARM_UP_ROUND_SECONDS = 30;
 /** No higher rate follows a step with such a median latency. */
 const BENT_P50_MS = 250;
-const PAGE = path.join(ROOT, 'docs/benchmarks.md');
+const PAGE = path.join(ROOT, 'docs/reference/benchmarks.md');
 
 interface Load {
   readonly recordBytes: number;

@@ -1,4 +1,4 @@
-/** Writes the headline results into README.md and docs/benchmarks.md. */
+/** Writes the headline results into README.md and docs/reference/benchmarks.md. */
 import fs from 'node:fs';
 import path from 'node:path';
 import { KAFKA_NAME } from '../kafkaDriver.ts';
@@ -18,8 +18,8 @@ import {
   warmUpTable,
 } from './tables.ts';
 
-const PAGE = 'docs/benchmarks.md';
-const CHART = 'images/headline.svg';
+const PAGE = 'docs/reference/benchmarks.md';
+const CHART = '../images/headline.svg';
 const CHART_TEXT = "Each workload's ratio to Kafka, in speed and in the busiest thread's CPU time";
 
 /** The version, the day, the machine and the command. */
@@ -39,7 +39,7 @@ export function writeHeadline(root: string, results: Results): void {
     { title: 'Throughput, or median latency', comparisons: speeds },
     { title: "The busiest thread's CPU time", comparisons: threads },
   ]);
-  fs.writeFileSync(path.join(root, 'docs', CHART), chart);
+  fs.writeFileSync(path.join(root, path.dirname(PAGE), CHART), chart);
 
   const page = path.join(root, PAGE);
   rewriteMarked(page, 'headline', [

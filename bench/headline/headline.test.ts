@@ -194,14 +194,14 @@ test('setups name their nodes and TLS', () => {
 });
 
 test('a run rewrites the marked parts of the documents', () => {
-  const names = ['README.md', 'docs/benchmarks.md'];
+  const names = ['README.md', 'docs/reference/benchmarks.md'];
   for (const name of names) fs.cpSync(name, path.join(root, name));
   fs.mkdirSync(path.join(root, 'docs/images'));
   writeHeadline(root, RESULTS);
   writeSizing(root, RESULTS);
   const read = (name: string): string => fs.readFileSync(path.join(root, name), 'utf8');
-  expect(read('docs/benchmarks.md')).toContain('| 123,000 | 61,700 | 2.00 | Walrus |');
-  expect(read('docs/benchmarks.md')).toContain('| 2.00 | 1.00 | 0.50 | **Kafka** |');
+  expect(read('docs/reference/benchmarks.md')).toContain('| 123,000 | 61,700 | 2.00 | Walrus |');
+  expect(read('docs/reference/benchmarks.md')).toContain('| 2.00 | 1.00 | 0.50 | **Kafka** |');
   expect(read('README.md')).toContain('| 30 small services: CPU time of all nodes |');
   for (const text of names.map(read)) {
     expect(text).toContain('Walrus 1.2.3, today, `npm run bench -- --headline --rounds');
@@ -210,7 +210,7 @@ test('a run rewrites the marked parts of the documents', () => {
     expect(text).toContain(`A warm-up of ${KAFKA_NAME} hit its limit`);
     expect(text).toContain(`\`read-16\` failed on ${KAFKA_NAME}`);
   }
-  const page = read('docs/benchmarks.md');
+  const page = read('docs/reference/benchmarks.md');
   expect(page).toContain('| `read-16` | Walrus | records/s | 500 | 400 | 600 |');
   expect(page).toContain('| 10,000 | 2 | 4.00 | 5.00 |');
   expect(page).toContain('| Walrus | 90 | 2.00 | converged |');

@@ -77,7 +77,7 @@ export const USAGE = `npm run bench -- --headline [options]: Kafka's Java client
   --results FILE     where each pass is saved, default: a new file in .cache/bench. The same command
                      continues after the saved passes, and only renders them if none is missing
   --step             with --results: stops after one cluster
-  --no-write         leaves README.md and docs/benchmarks.md alone, as --only, --no-kafka,
+  --no-write         leaves README.md and docs/reference/benchmarks.md alone, as --only, --no-kafka,
                      --scaling, --setups, --node-arg and --profile do
 
 ${ROWS.map(({ name, title }) => `  ${name.padEnd(18)} ${title}\n`).join('')}`;

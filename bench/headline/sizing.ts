@@ -1,4 +1,7 @@
-/** Extrapolates a cluster's capacity from one node's costs. docs/benchmarks.md has the method. */
+/**
+ * Extrapolates a cluster's capacity from one node's costs. docs/reference/benchmarks.md has the
+ * method.
+ */
 import { FEATURE_LEVEL_MAX } from '../../base/cluster/features.ts';
 import { maxSegmentsAt } from '../../node/state/limits.ts';
 import { table } from '../report.ts';

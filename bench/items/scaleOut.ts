@@ -65,9 +65,9 @@ export class ScaleOut implements Measurement {
       ...columns.map((figures) => fullNumber(figures[row]?.values[0] ?? NaN)),
     ]);
     fs.writeFileSync(path.join(ROOT, 'docs/images/scale-out.svg'), drawTimelines(timelines));
-    rewriteMarked(path.join(ROOT, 'docs/benchmarks.md'), 'scale-out', [
+    rewriteMarked(path.join(ROOT, 'docs/reference/benchmarks.md'), 'scale-out', [
       `${setting}, \`npm run bench -- --only ${this.name}\`.`,
-      "![Each node's produced bytes and CPU during a scale-out](images/scale-out.svg)",
+      "![Each node's produced bytes and CPU during a scale-out](../images/scale-out.svg)",
       table(['Figure', ...timelines.map(({ name }) => name)], rows),
     ]);
   }

@@ -93,7 +93,7 @@ export const clusterCanRestart: CommandBody = {
   args: [{ name: 'NODE', description: 'the node id' }],
   flags: {},
   notes: [
-    'Exits with 0 if a restart is safe, and 4 if it is unsafe or unknown; docs/admin-api.md lists the reasons. This is a point-in-time check, so restart one node at a time.',
+    'Exits with 0 if a restart is safe, and 4 if it is unsafe or unknown; docs/reference/admin-api.md lists the reasons. This is a point-in-time check, so restart one node at a time.',
   ],
   async run(context) {
     const node = argumentOf(context, 0);

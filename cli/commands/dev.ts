@@ -103,7 +103,7 @@ export const dev: CommandBody = {
     'Prints `walrus cluster ready: HOST:PORT,...` and the URLs of the web console and the schema registry once the cluster is up, and restarts nodes that exit. Ctrl-C stops it and keeps the data.',
     'If it does not use the default ports, it prints the `export WALRUS_ADDR=...` that other commands need.',
     "The schema registry's ports are 9291.. if the other ports are the default ones. Otherwise it takes free ones, the same at each start if it can. `WALRUS_SCHEMA_REGISTRY_PORT` sets the first.",
-    'The nodes take other settings from `WALRUS_...` variables: see docs/configuration.md. Unlike in `walrus node`, `httpApi`, `schemaRegistry` and `autoCreateTopics` are on by default, `groupInitialRebalanceDelay` is 0 and `groupMinSessionTimeout` is 100ms.',
+    'The nodes take other settings from `WALRUS_...` variables: see docs/reference/configuration.md. Unlike in `walrus node`, `httpApi`, `schemaRegistry` and `autoCreateTopics` are on by default, `groupInitialRebalanceDelay` is 0 and `groupMinSessionTimeout` is 100ms.',
     '`walrus dev --nodes 1 --topic orders:3 -- pytest` uses free ports and a temporary directory, sets `KAFKA_BOOTSTRAP_SERVERS`, `WALRUS_ADDR` and, unless it is set, `SCHEMA_REGISTRY_URL` for the command, cleans up, and returns its exit code. See docs/testing-applications.md.',
   ],
   async run(context) {

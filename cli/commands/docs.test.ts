@@ -31,7 +31,9 @@ test.each([
   ['changelog', 'CHANGELOG.md'],
   ['security', 'docs/security.md'],
   ['../SECURITY.md', 'SECURITY.md'],
-  ['../design.md', 'docs/design.md'],
+  ['../design.md', 'docs/internals/design.md'],
+  ['docs/errors.md', 'docs/reference/errors.md'],
+  ['../reference/cli.md', 'docs/reference/cli.md'],
   ['adr/', 'docs/adr/README.md'],
   ['0001-numbers.md', 'docs/adr/0001-numbers.md'],
 ])('%s means %s', async (name, page) => {
@@ -54,7 +56,7 @@ test.each([
   ['../package.json', 'The manual has no page "../package.json"'],
   ['WalrusRecordsLost', 'docs/operations.md#walrusrecordslost'],
   ['finalizing and rollback', 'docs/upgrading.md#finalizing-and-rollback'],
-  ['max-frame-bytes', 'docs/configuration.md#maxframebytes'],
+  ['max-frame-bytes', 'docs/reference/configuration.md#maxframebytes'],
   ['kubernetes-runbook#lost', 'a-lost-disk'],
 ])('%s is an error that says "%s"', async (name, message) => {
   const err = expect.stringContaining(message);

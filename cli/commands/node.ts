@@ -24,7 +24,7 @@ export const node: CommandBody = {
     DISK_FAILED: 'see docs/disaster-recovery.md#a-disk-that-cannot-be-used',
   },
   notes: [
-    'See docs/configuration.md. Precedence: flags, environment variables (`WALRUS_...`), `--config FILE`, defaults. `--print-config` prints each setting with its source and exits.',
+    'See docs/reference/configuration.md. Precedence: flags, environment variables (`WALRUS_...`), `--config FILE`, defaults. `--print-config` prints each setting with its source and exits.',
   ],
   async run(context) {
     // It belongs to the output (dispatch.ts).

@@ -10,7 +10,7 @@ const ROOT = fileURLToPath(
   new URL(import.meta.url.endsWith('.ts') ? '../..' : '../../..', import.meta.url),
 );
 /** A name without a folder means the page in the first of these that has it. */
-const FOLDERS = ['docs', '.', 'docs/adr', 'examples', 'tla'];
+const FOLDERS = ['docs', '.', 'docs/reference', 'docs/internals', 'docs/adr', 'examples', 'tla'];
 /** What gets copied with a name from a sentence or a relative link. */
 const SURROUNDINGS = /^[\s("'`./]+|[\s)"'`.,;:/]+$/g;
 const SUGGESTIONS_MAX = 8;
@@ -43,13 +43,16 @@ export function lookUp(reference: string): Passage {
 
 function findPage(name: string, section: string): string {
   const pages = installedPages();
-  const stem = name.toLowerCase().replace(SURROUNDINGS, '').replace(/\.md$/, '');
+  const given = name.toLowerCase().replace(SURROUNDINGS, '').replace(/\.md$/, '');
+  // A page is found in any folder, because a node of another release may name it in another.
+  const stems = [given, given.replace(/^docs\//, '')];
   const folders = name.startsWith('../') ? ['.', ...FOLDERS] : FOLDERS;
-  const [found] = folders
-    .flatMap((folder) => [`${folder}/${stem}.md`, `${folder}/${stem}/readme.md`])
+  const [found] = stems
+    .flatMap((stem) => folders.map((folder) => `${folder}/${stem}`))
+    .flatMap((place) => [`${place}.md`, `${place}/readme.md`])
     .flatMap((file) => pages.filter((page) => page.toLowerCase() === path.posix.normalize(file)));
   if (found !== undefined) return found;
-  const singular = path.posix.basename(stem).replace(/s$/, '');
+  const singular = path.posix.basename(given).replace(/s$/, '');
   const similar = pages.filter((page) => page.includes(singular));
   const hint =
     listed('Sections with this title', sectionsTitled(pages, `${name} ${section}`)) +

@@ -1,4 +1,4 @@
-/** Help texts and docs/cli.md, made from the table of commands. Pure. */
+/** Help texts and docs/reference/cli.md, made from the table of commands. Pure. */
 import type { Command, CommandEntry, FlagSpec } from '../command.ts';
 import { EXIT, EXIT_MEANINGS } from './output.ts';
 import { GLOBAL_FLAGS } from '../parsing/parse.ts';
@@ -67,20 +67,20 @@ On a terminal they then ask, and exit with 1 unless you answer \`y\` within five
 | \`acl remove\` | deny ACLs, whose removal can widen access |
 `;
 
-/** docs/cli.md. */
+/** docs/reference/cli.md. */
 export function cliDocument(commands: readonly Command[]): string {
   const sections = Map.groupBy(commands, ({ heading }) => heading);
   const lines = [
     '# CLI reference',
     '',
-    'Generated from `cli/commands.ts`. To install `walrus`, see [install.md](install.md).',
+    'Generated from `cli/commands.ts`. To install `walrus`, see [install.md](../install.md).',
     '',
     ...[...sections].map(([heading, entries]) => `- ${heading}: ${entries.map(link).join(', ')}`),
     '',
     '## Global flags',
     '',
     ...flagTable(GLOBAL_FLAGS),
-    'Commands that use the admin API, such as `doctor`, `drain` and `cluster backup`, read the [admin token](security.md#admin-token) from `$WALRUS_ADMIN_TOKEN`, `$WALRUS_ADMIN_TOKEN_FILE` or the context.',
+    'Commands that use the admin API, such as `doctor`, `drain` and `cluster backup`, read the [admin token](../security.md#admin-token) from `$WALRUS_ADMIN_TOKEN`, `$WALRUS_ADMIN_TOKEN_FILE` or the context.',
     '',
     DESTRUCTIVE_COMMANDS,
     '## Exit codes',

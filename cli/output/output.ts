@@ -4,7 +4,7 @@ import type { ErrorCode, ErrorDetails } from '../../base/errors.ts';
 import { escapeControls } from '../../base/text/quoting.ts';
 import { UsageError } from '../parsing/usageError.ts';
 
-/** The exit codes. They are also in docs/cli.md. */
+/** The exit codes. They are also in docs/reference/cli.md. */
 export const EXIT = {
   ok: 0,
   failure: 1,
@@ -74,7 +74,7 @@ const HINTS: Hints = {
   TIMED_OUT: 'is a quorum of the nodes up? See `walrus cluster status`',
 };
 
-/** The error code from docs/errors.md; null if it is not an error of Walrus. */
+/** The error code from docs/reference/errors.md; null if it is not an error of Walrus. */
 function describe(error: unknown): { code: ErrorCode | null; details: ErrorDetails } {
   if (isWalrusError(error)) return error;
   return { code: error instanceof UsageError ? 'INVALID_CONFIG' : null, details: {} };

@@ -1,6 +1,6 @@
 /**
  * `npm run chaos`: three real nodes, real faults, every acknowledged record read back. See
- * docs/chaos.md.
+ * docs/internals/chaos.md.
  */
 import fs from 'node:fs';
 import os from 'node:os';

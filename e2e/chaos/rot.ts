@@ -7,7 +7,7 @@ import path from 'node:path';
 import { between } from '../../base/system/random.ts';
 import type { Random } from '../../base/system/random.ts';
 
-/** Of docs/disk-format.md: the frames' magic, and fields of frames and block headers. */
+/** Of docs/internals/disk-format.md: the frames' magic, and fields of frames and block headers. */
 const MAGIC = Buffer.from('WFRM');
 const FRAME_HEADER_BYTES = 40;
 const BLOCK_SPAN = 4 * 1024 * 1024;

@@ -98,9 +98,12 @@ async function failureOf(from: string, ...args: string[]): Promise<[number | nul
 }
 
 test(
-  'each failure has its exit code and one of the codes of docs/errors.md',
+  'each failure has its exit code and one of the codes of docs/reference/errors.md',
   async () => {
-    const known = fs.readFileSync(path.resolve(__dirname, '..', '..', 'docs', 'errors.md'), 'utf8');
+    const known = fs.readFileSync(
+      path.resolve(__dirname, '..', '..', 'docs', 'reference', 'errors.md'),
+      'utf8',
+    );
     const cases: readonly (readonly [string, number, string])[] = [
       ['get nope', 3, 'TOPIC_NOT_FOUND'],
       ['state nope', 3, 'TOPIC_NOT_FOUND'],

@@ -92,8 +92,8 @@ test('the metrics that docs/health.md names are there', async () => {
   expect(named.filter((name) => !metrics.includes(`# TYPE ${name} `))).toEqual([]);
 });
 
-test('docs/metrics.md has every metric that a node exports, with its type', async () => {
-  const text = fs.readFileSync(path.join(ROOT, 'docs', 'metrics.md'), 'utf8');
+test('docs/reference/metrics.md has every metric that a node exports, with its type', async () => {
+  const text = fs.readFileSync(path.join(ROOT, 'docs', 'reference', 'metrics.md'), 'utf8');
   const metrics = await (await fetch(`http://${cluster.node(1).httpAddress}/metrics`)).text();
   const rows = [...metrics.matchAll(/^# TYPE (\w+) (\w+)$/gm)].map(
     ([, name = '', type = '']) => `| \`${name}\` | ${type} |`,

@@ -1,4 +1,7 @@
-/** The guarantees of docs/concepts.md on real processes. docs/testing.md lists their tests. */
+/**
+ * The guarantees of docs/concepts.md on real processes. docs/internals/testing.md lists their
+ * tests.
+ */
 import { afterAll, beforeAll, beforeEach, expect, test } from '@jest/globals';
 import fs from 'node:fs';
 import os from 'node:os';

@@ -1,7 +1,7 @@
 /** What was sent to one topic, and what was read from it. Plain data, which check.ts judges. */
 import { createHash } from 'node:crypto';
 
-/** docs/testing.md describes each. */
+/** docs/internals/testing.md describes each. */
 export type Anomaly =
   | 'lost'
   | 'duplicate'

@@ -1,6 +1,6 @@
 /**
- * `npm run e2e:kafka`: real Kafka clients against real nodes (docs/testing.md). It fetches Kafka
- * and the clients itself, and fails if one is unavailable.
+ * `npm run e2e:kafka`: real Kafka clients against real nodes (docs/internals/testing.md). It
+ * fetches Kafka and the clients itself, and fails if one is unavailable.
  */
 import fs from 'node:fs';
 import os from 'node:os';

@@ -1,5 +1,6 @@
 /**
- * Kafka's tools for the cluster: each works, or prints why it does not apply (docs/kafka-api.md).
+ * Kafka's tools for the cluster: each works, or prints why it does not apply
+ * (docs/reference/kafka-api.md).
  */
 import fs from 'node:fs';
 import path from 'node:path';

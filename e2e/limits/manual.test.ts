@@ -1,4 +1,7 @@
-/** docs/limits.md, and the bounds in docs/metadata-format.md, agree with the code. */
+/**
+ * docs/reference/limits.md, and the bounds in docs/internals/metadata-format.md, agree with the
+ * code.
+ */
 import { expect, test } from '@jest/globals';
 import fs from 'node:fs';
 import { FEATURE_LEVEL_MAX } from '../../base/cluster/features.ts';
@@ -8,8 +11,10 @@ import { MutableMetadata } from '../../node/state/mutableMetadata.ts';
 import { LIMITS } from '../../protocol/admin/limits.ts';
 import type { LimitName } from '../../protocol/admin/limits.ts';
 
-const manual = fs.readFileSync('docs/limits.md', 'utf8');
-const [, allBounds = ''] = fs.readFileSync('docs/metadata-format.md', 'utf8').split('## Bounds');
+const manual = fs.readFileSync('docs/reference/limits.md', 'utf8');
+const [, allBounds = ''] = fs
+  .readFileSync('docs/internals/metadata-format.md', 'utf8')
+  .split('## Bounds');
 
 test('the manual lists exactly the bounds of the metadata, with their values', () => {
   const rows = [...allBounds.matchAll(/\| ([\d,]+) .*\| `(\w+)` \|$/gm)];

@@ -91,7 +91,7 @@ cluster:
   enabled: false
   # Empty: the name of the release.
   name: ''
-  # The spec of the WalrusCluster: see docs/kubernetes-reference.md.
+  # The spec of the WalrusCluster: see docs/reference/kubernetes-reference.md.
   spec:
     replicas: 3
     # A node uses about one core. For three large hosts, set replicas to 12, and:

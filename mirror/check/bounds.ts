@@ -1,4 +1,7 @@
-/** The highest limits of any destination (docs/limits.md). A test compares them with the nodes'. */
+/**
+ * The highest limits of any destination (docs/reference/limits.md). A test compares them with the
+ * nodes'.
+ */
 export const CLUSTER_BOUNDS = {
   topics: 50_000,
   partitions: 1_000_000,

@@ -64,7 +64,7 @@ const KINDS = {
   limit: [
     'blocker',
     'The mirror would exceed limits of the destination',
-    'Select fewer topics or groups, or see docs/limits.md',
+    'Select fewer topics or groups, or see docs/reference/limits.md',
   ],
   'no-mirroring': [
     'blocker',

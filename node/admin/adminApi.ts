@@ -1,6 +1,6 @@
 /**
- * The admin API of one node (protocol/admin/types.ts, docs/admin-api.md). The metadata leader
- * decides what concerns the cluster; this node decides what concerns only itself.
+ * The admin API of one node (protocol/admin/types.ts, docs/reference/admin-api.md). The metadata
+ * leader decides what concerns the cluster; this node decides what concerns only itself.
  */
 import { checkOffsetGap } from '../../base/cluster/offsetGap.ts';
 import { WalrusError, isWalrusError } from '../../base/errors.ts';

@@ -1,4 +1,4 @@
-/** docs/admin-api.md says of every reason and every request what the code does. */
+/** docs/reference/admin-api.md says of every reason and every request what the code does. */
 import { expect, test } from '@jest/globals';
 import { readFileSync } from 'node:fs';
 import { REFUSAL_REASONS } from '../../protocol/admin/types.ts';
@@ -7,7 +7,7 @@ import { AdminApi } from './adminApi.ts';
 import type { AdminNode } from './adminApi.ts';
 import { answerOf, refusal } from '../../protocol/admin/refusal.ts';
 
-const text = readFileSync('docs/admin-api.md', 'utf8');
+const text = readFileSync('docs/reference/admin-api.md', 'utf8');
 
 function cells(line: string): string[] {
   return line

@@ -1,5 +1,5 @@
 /**
- * The keys and formats of cuts (docs/disk-format.md).
+ * The keys and formats of cuts (docs/internals/disk-format.md).
  *
  * A tail is a row of pieces and then its index. A piece has whole batches of one segment. A
  * manifest has the checksums of its tails' indexes, which have those of the pieces.

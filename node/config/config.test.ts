@@ -95,7 +95,7 @@ describe('resolveConfig()', () => {
     ]);
     expect(problems([], {}, { datadir: '/d', qqqqqqqqq: 1 })).toEqual([
       'walrus.json: Unknown setting datadir: did you mean dataDir?',
-      'walrus.json: Unknown setting qqqqqqqqq: see docs/configuration.md',
+      'walrus.json: Unknown setting qqqqqqqqq: see docs/reference/configuration.md',
     ]);
   });
 
@@ -239,8 +239,8 @@ describe('the table of settings', () => {
   test.each([
     ['configuration.md', configurationDocument],
     ['kafka-topic-configs.md', topicConfigsDocument],
-  ])('matches docs/%s', (name, generate) => {
-    const file = path.join(__dirname, '..', '..', 'docs', name);
+  ])('matches docs/reference/%s', (name, generate) => {
+    const file = path.join(__dirname, '..', '..', 'docs', 'reference', name);
     const document = generate();
     if (process.env['UPDATE_GOLDEN'] === '1') fs.writeFileSync(file, document);
     expect(fs.readFileSync(file, 'utf8')).toBe(document);

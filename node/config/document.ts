@@ -1,6 +1,6 @@
 /**
- * docs/configuration.md, from the table of settings. A test compares; `UPDATE_GOLDEN=1` rewrites
- * it.
+ * docs/reference/configuration.md, from the table of settings. A test compares; `UPDATE_GOLDEN=1`
+ * rewrites it.
  */
 import type { NumberKind } from '../../base/configs/namedNumbers.ts';
 import { ALL_BYTE_UNITS, ALL_TIME_UNITS, showQuantity } from '../../base/text/quantity.ts';
@@ -20,7 +20,7 @@ Flags of \`walrus node\` override the environment, which overrides the configura
 
 A size has the unit KiB, MiB or GiB, and a time ms, s, m, h or d. The default units are bytes and milliseconds. For a list, separate the items by commas, or repeat the setting.
 
-Unknown, out-of-range or conflicting settings prevent startup and are reported together (\`INVALID_CONFIG\`). So do [security settings that would have no effect](security.md#settings-that-protect-nothing).
+Unknown, out-of-range or conflicting settings prevent startup and are reported together (\`INVALID_CONFIG\`). So do [security settings that would have no effect](../security.md#settings-that-protect-nothing).
 
 Retention is a [topic setting](#topic-settings). This file is generated from \`node/config/settings/\` and \`base/configs/storedConfigs.ts\`.
 `;
@@ -50,8 +50,8 @@ walrus topic describe orders
 - **\`--max-record-bytes\`** may exceed [\`maxFrameBytes\`](#maxframebytes), but text and binary requests must fit into
   [\`maxConnectionInFlightBytes\`](#maxconnectioninflightbytes). The library's producer reads the limit when it is created. There, an oversized record fails alone. From a Kafka client, it fails its whole batch.
 - **\`--config NAME=VALUE\`** sets any [Kafka topic config](kafka-topic-configs.md).
-- **New partitions** are picked up by [running clients](client.md#partitions-and-order) within seconds.
-- **During an [upgrade](upgrading.md)**, new configs fail with \`FEATURE_UNAVAILABLE\` until it is finalized.
+- **New partitions** are picked up by [running clients](../client.md#partitions-and-order) within seconds.
+- **During an [upgrade](../upgrading.md)**, new configs fail with \`FEATURE_UNAVAILABLE\` until it is finalized.
 
 \`client.admin\` takes the same settings in milliseconds and bytes: \`createTopic\`, \`alterTopic\`, \`alterDefaultConfigs\`, \`describeTopic\`.
 `;
@@ -71,7 +71,7 @@ Retention deletes whole sealed segments, oldest first, when either limit is reac
 - **Overhead**: a replica grows by blocks of 16 KiB to 4 MiB. With small batches, the unused space is at most half its size, or 128 KiB. From 64 MiB,
   the overhead is at most about 6%. \`--retention-bytes\` and \`walrus topic list\` count records; USED and \`DISK_FULL\` count blocks.
 - **Clocks**: retention follows the majority of the nodes' clocks, including any error they share.
-- **Lagging consumers** resume at the log start offset and [learn how many records they missed](client.md#records-that-are-gone-or-cannot-be-read). For \`GET\`, the node logs the gap.
+- **Lagging consumers** resume at the log start offset and [learn how many records they missed](../client.md#records-that-are-gone-or-cannot-be-read). For \`GET\`, the node logs the gap.
 
 \`walrus_retention_segments_total\` and \`walrus_retention_bytes_total\` count deletions by \`reason\`: \`age\` or \`bytes\`.
 `;

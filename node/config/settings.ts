@@ -1,7 +1,8 @@
 /**
  * Every setting of a node, declared once: its name in the configuration file, from which its flag
  * (`maxFrameBytes` -> `--max-frame-bytes`) and its environment variable (`WALRUS_MAX_FRAME_BYTES`)
- * follow, its range, default and description. docs/configuration.md is generated from this table.
+ * follow, its range, default and description. docs/reference/configuration.md is generated from
+ * this table.
  */
 import { ACCESS } from './settings/access.ts';
 import { LIMITS } from './settings/limits.ts';

@@ -192,7 +192,7 @@ function add(source: SettingsLayer, name: SettingName, given: Given): void {
 
 function unknown(kind: string, name: string, known: readonly string[]): string {
   const near = nearest(name, known);
-  const hint = near === undefined ? 'see docs/configuration.md' : `did you mean ${near}?`;
+  const hint = near === undefined ? 'see docs/reference/configuration.md' : `did you mean ${near}?`;
   return `Unknown ${kind} ${shown(name)}: ${hint}`;
 }
 

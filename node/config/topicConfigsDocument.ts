@@ -1,4 +1,4 @@
-/** docs/kafka-topic-configs.md. A test compares; `UPDATE_GOLDEN=1` rewrites it. */
+/** docs/reference/kafka-topic-configs.md. A test compares; `UPDATE_GOLDEN=1` rewrites it. */
 import {
   HONOURED_CONFIGS,
   REJECTED_CONFIGS,

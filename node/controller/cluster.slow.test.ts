@@ -1,4 +1,4 @@
-/** The rules of docs/design.md, each as a scripted story on a simulated cluster. */
+/** The rules of docs/internals/design.md, each as a scripted story on a simulated cluster. */
 import { describe, expect, jest, test } from '@jest/globals';
 import { WalrusError } from '../../base/errors.ts';
 import { offset, segmentId } from '../../base/units.ts';

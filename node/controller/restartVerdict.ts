@@ -1,7 +1,7 @@
 /**
  * Decides whether a node may be restarted now: the other nodes must still be able to elect,
  * acknowledge and serve. Pure; the metadata leader calls it with a view that a majority has just
- * confirmed. docs/admin-api.md explains each reason.
+ * confirmed. docs/reference/admin-api.md explains each reason.
  *
  * A restart never endangers acknowledged records, because they are durable. This is about
  * availability. So two kinds of restart are always allowed: of a node that is already down, because

@@ -1,7 +1,7 @@
 /**
  * What an embedded store keeps in the engine's catalog. Where a cluster stores the producers'
  * state, a segment has the name of its topic. A note is a replica without records that has the byte
- * 0xff there, which no UTF-8 text begins with, and then JSON (docs/disk-format.md).
+ * 0xff there, which no UTF-8 text begins with, and then JSON (docs/internals/disk-format.md).
  *
  * A crash keeps a prefix of the changes. Notes are written at the end of the turn, or before the
  * next deletion, so no deletion survives without the note that allows it.

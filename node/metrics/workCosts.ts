@@ -1,4 +1,4 @@
-/** What counted work costs an event loop, by role: a rough fit to docs/benchmarks.md. */
+/** What counted work costs an event loop, by role: a rough fit to docs/reference/benchmarks.md. */
 import type { Work } from '../../protocol/peer/load.ts';
 
 export const ROLES = ['leader', 'follower', 'reader', 'forwarding'] as const;

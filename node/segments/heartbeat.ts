@@ -1,7 +1,8 @@
 /**
  * This node's session with the metadata leader. It sends heartbeats; their answers give it the
- * right to acknowledge writes (the write lease, docs/design.md). A node that is cut off stops by
- * itself after `leaseMs`, or after the longer lease that it was granted in a starved cluster.
+ * right to acknowledge writes (the write lease, docs/internals/design.md). A node that is cut off
+ * stops by itself after `leaseMs`, or after the longer lease that it was granted in a starved
+ * cluster.
  *
  * The metadata leader takes a node for dead only when its lease has ended (config/timing.ts). As
  * long as a node has a lease, it is not replaced before it knows (recovery.ts), whatever is wrong

@@ -38,8 +38,8 @@ export type BeforeClose = (segment: SegmentRecord) => Promise<void>;
 /** A node's session with the metadata leader. */
 export interface NodeSession {
   /**
-   * Whether this node may acknowledge writes now (docs/design.md, write lease): as far as clocks
-   * can tell, no other node has taken its place without its knowledge.
+   * Whether this node may acknowledge writes now (docs/internals/design.md, write lease): as far as
+   * clocks can tell, no other node has taken its place without its knowledge.
    */
   readonly isFresh: boolean;
   /** Nodes that are alive, according to the metadata leader's last answer. */

@@ -1,6 +1,6 @@
 /**
- * The properties that a run can break. docs/simulator.md explains them, and a test compares the
- * lists.
+ * The properties that a run can break. docs/internals/simulator.md explains them, and a test
+ * compares the lists.
  */
 export const PROPERTIES = [
   'AcknowledgedNotLost',

@@ -79,8 +79,8 @@ describe('the simulator', () => {
     expect(PLANTED_BUGS.length).toBeGreaterThanOrEqual(12);
   });
 
-  test('has its properties in docs/simulator.md', () => {
-    const documented = tablesOf(readFileSync('docs/simulator.md', 'utf8'));
+  test('has its properties in docs/internals/simulator.md', () => {
+    const documented = tablesOf(readFileSync('docs/internals/simulator.md', 'utf8'));
     const properties = documented.get('Checkers')?.flatMap(([names = '']) => names.split(', '));
     expect(properties?.sort()).toEqual([...PROPERTIES].sort());
   });

@@ -50,7 +50,7 @@ export interface DiskRecord {
   readonly state: DiskState;
 }
 
-/** R and W (docs/design.md: 1/1, 3/2 or 5/3). */
+/** R and W (docs/internals/design.md: 1/1, 3/2 or 5/3). */
 export interface Replication {
   readonly replicas: number;
   readonly ackQuorum: number;
@@ -86,7 +86,7 @@ export interface PartitionRecord {
   readonly mirror?: PartitionMirror | undefined;
 }
 
-/** How far a partition is compacted (docs/design.md, A1-A4). */
+/** How far a partition is compacted (docs/internals/design.md, A1-A4). */
 export interface CompactionProgress {
   /** No record is superseded by one below this offset. */
   readonly cleanOffset: Offset;

@@ -1,4 +1,4 @@
-/** The sizes of docs/disk-format.md are those of the code. */
+/** The sizes of docs/internals/disk-format.md are those of the code. */
 import { expect, test } from '@jest/globals';
 import fs from 'node:fs';
 import path from 'node:path';
@@ -9,8 +9,8 @@ import { JOURNAL_HEADER_BYTES } from './journal/journalRecord.ts';
 import { SUMMARY_BYTES } from './checkpoint/replicaSummary.ts';
 import { encodeSuperblock } from './identity/superblock.ts';
 
-test('docs/disk-format.md states the sizes of the structures', () => {
-  const text = fs.readFileSync(path.join(__dirname, '../../docs/disk-format.md'), 'utf8');
+test('docs/internals/disk-format.md states the sizes of the structures', () => {
+  const text = fs.readFileSync(path.join(__dirname, '../../docs/internals/disk-format.md'), 'utf8');
   const id = '0'.repeat(32);
   const superblock = {
     formatVersion: 1,

@@ -1,5 +1,5 @@
 /**
- * The keys and the formats of objects (docs/disk-format.md).
+ * The keys and the formats of objects (docs/internals/disk-format.md).
  *
  * A segment is a row of chunks and then its index, cut into parts between chunks. A chunk has whole
  * batches, and then the base offset of each aborted one as a u64. A page is only an index. The

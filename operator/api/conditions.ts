@@ -24,9 +24,9 @@ const SURVIVAL_REASONS = {
 
 /**
  * The conditions of a WalrusCluster and their reasons: what each means and what to do about it.
- * docs/kubernetes-reference.md is generated from this table. The operator sets the conditions in
- * its first pass, except those of features that the cluster does not use. A condition is Unknown
- * while the nodes cannot be asked about it.
+ * docs/reference/kubernetes-reference.md is generated from this table. The operator sets the
+ * conditions in its first pass, except those of features that the cluster does not use. A condition
+ * is Unknown while the nodes cannot be asked about it.
  */
 export const CONDITION_REASONS = {
   Ready: {

@@ -1,6 +1,6 @@
 /**
- * The vocabulary of a WalrusMirror. docs/kubernetes-reference.md is generated from the reasons of
- * its condition Ready.
+ * The vocabulary of a WalrusMirror. docs/reference/kubernetes-reference.md is generated from the
+ * reasons of its condition Ready.
  */
 import type { ReadyJudgement } from './declared.ts';
 
@@ -21,19 +21,19 @@ export const MIRROR_REASONS = {
     'A worker is not running, or has yet to restart after a change. Check its pod and its log.',
   NoTopics: 'No topic has arrived yet. If this lasts, check the patterns and the log of worker 0.',
   Stopped:
-    'A topic no longer matches its source: see [Stopped topics](mirroring.md#stopped-topics).',
+    'A topic no longer matches its source: see [Stopped topics](../mirroring.md#stopped-topics).',
   SourceWritten:
     'A producer still writes to the source of a promoted topic. Those records are not copied.',
   Silent:
     'Worker 0 does not report on a topic. It cannot reach the source or the cluster, or the patterns no longer select the topic.',
   Blocked: 'A partition makes no progress, for the reason in the message.',
-  Losses: 'The copy has [losses](mirroring.md#losses). Promotion needs `PromoteWithLosses`.',
+  Losses: 'The copy has [losses](../mirroring.md#losses). Promotion needs `PromoteWithLosses`.',
   GroupConflict:
-    'A group is [used on both sides](mirroring.md#groups-on-both-sides), so its offsets are not copied. If that is intended, add it to `spec.excludeGroups`.',
+    'A group is [used on both sides](../mirroring.md#groups-on-both-sides), so its offsets are not copied. If that is intended, add it to `spec.excludeGroups`.',
   StaleOffsets:
-    'The copied [group offsets](mirroring.md#group-offsets) are stale, for the reason in the message.',
+    'The copied [group offsets](../mirroring.md#group-offsets) are stale, for the reason in the message.',
   NotCopied:
-    'A selected topic is [not copied](mirroring.md#topics-that-are-not-copied). If that is intended, add it to `spec.excludeTopics`.',
+    'A selected topic is [not copied](../mirroring.md#topics-that-are-not-copied). If that is intended, add it to `spec.excludeTopics`.',
   SecretUnusable:
     'The Secret in `spec.source.secretName` is missing or has no `client.properties`.',
   NameTaken:

@@ -1,6 +1,6 @@
 /**
  * The reasons of the condition Ready of a WalrusUser: what each means and what to do about it.
- * docs/kubernetes-reference.md is generated from this table.
+ * docs/reference/kubernetes-reference.md is generated from this table.
  */
 import type { ReadyJudgement } from './declared.ts';
 

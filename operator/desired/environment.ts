@@ -1,4 +1,4 @@
-/** A node's settings, as the environment of its container (docs/configuration.md). */
+/** A node's settings, as the environment of its container (docs/reference/configuration.md). */
 import type { PodTls } from '../api/security.ts';
 import { CLUSTER_ID_ANNOTATION } from '../api/walrusCluster.ts';
 import type { WalrusCluster } from '../api/walrusCluster.ts';

@@ -67,6 +67,6 @@ test('the resyncs of clusters spread out after a leader change, and none is late
 test('the command and the chart have the same default resync interval', () => {
   const manifest = fs.readFileSync('helm/walrus-operator-without-crds.yaml', 'utf8');
   expect(manifest).toContain(`--resync=${RESYNC_S}\n`);
-  const commands = fs.readFileSync('docs/cli.md', 'utf8');
+  const commands = fs.readFileSync('docs/reference/cli.md', 'utf8');
   expect(commands).toMatch(new RegExp(`--resync SECONDS.*Default: ${RESYNC_S}\\.`));
 });

@@ -1,4 +1,7 @@
-/** The metadata limits that a cluster can grow into, and what to do about each (docs/limits.md). */
+/**
+ * The metadata limits that a cluster can grow into, and what to do about each
+ * (docs/reference/limits.md).
+ */
 
 /** `walrus doctor` and the alert warn from this share of a limit on. */
 export const LIMIT_WARNING_RATIO = 0.8;

@@ -23,7 +23,7 @@
  *
  * Every request may be repeated. A refusal is an `AdminError` with status 409 (unsafe or stale:
  * `reason` says which), 400 (malformed), 404, or 503 (cannot say at the moment: try again).
- * docs/admin-api.md says all of it to people.
+ * docs/reference/admin-api.md says all of it to people.
  */
 import type { Team } from '../../base/cluster/teams.ts';
 import type { GroupMember } from '../client/describeGroup.ts';
@@ -301,7 +301,10 @@ export interface ClusterStatus {
   };
 }
 
-/** Why something is not safe now. Documented in docs/admin-api.md; a test compares the two. */
+/**
+ * Why something is not safe now. Documented in docs/reference/admin-api.md; a test compares the
+ * two.
+ */
 export const REFUSAL_REASONS = [
   /** The metadata has no leader that could decide. */
   'NoLeader',

@@ -45,7 +45,7 @@ export interface Api<Request, Response> {
   readonly maxVersion: number;
   /** Whether a client may use an earlier version with a node that lacks the latest. */
   readonly downgrades?: boolean;
-  /** The fields, for docs/protocol.md; '' for none. */
+  /** The fields, for docs/reference/protocol.md; '' for none. */
   readonly layout: { readonly request: string; readonly response: string };
   readonly writeRequest: (writer: BodyWriter, request: Request, version: number) => void;
   /** Byte fields of what is read are views of the input. */

@@ -61,7 +61,7 @@ describe('Boot', () => {
         expect(decodeRpcResponse(BOOT, answer)).toEqual(response);
       }),
     );
-    const doc = readFileSync('docs/protocol.md', 'utf8');
+    const doc = readFileSync('docs/reference/protocol.md', 'utf8');
     expect(doc).toContain(`| ${BOOT.apiKey} | \`${BOOT.name}\` (${BOOT_REQUEST_BYTES} bytes)`);
   });
 

@@ -40,7 +40,7 @@
  * | size | field | notes                                                                            |
  * |------|-------|----------------------------------------------------------------------------------|
  * | 1    | kind  | u8: 1 raft, 2 replication, 3 rpc request, 4 rpc response, 5 bundle (bundle.ts),  |
- * |      |       | 6 probe, 7 receipt (docs/protocol.md)                                            |
+ * |      |       | 6 probe, 7 receipt (docs/reference/protocol.md)                                  |
  * |      | body  | 1, 2: theirs. 3: u32 correlationId, u16 apiKey, u16 apiVersion, body of the api. |
  * |      |       | 4: u32 correlationId, u16 errorNumber, body of the api or a failure (failure.ts) |
  */

@@ -1,6 +1,7 @@
 /**
- * The one table of suites (docs/testing.md). Nothing here depends on the commit or the time.
- * suites.test.ts checks that every test belongs to a suite, and that the gate fits its budget.
+ * The one table of suites (docs/internals/testing.md). Nothing here depends on the commit or the
+ * time. suites.test.ts checks that every test belongs to a suite, and that the gate fits its
+ * budget.
  */
 import { SOURCES, sourceFiles } from '../sourceFiles.ts';
 import { SEED } from './explore.ts';

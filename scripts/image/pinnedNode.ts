@@ -41,6 +41,6 @@ export function checkIntegrity(tarball: Uint8Array, pinned: string | undefined):
   if (actual === pinned) return;
   throw new Error(
     `The downloaded Node.js is not the pinned one: its hash is ${actual}. ` +
-      'To upgrade Node.js, see docs/releasing.md#dependencies',
+      'To upgrade Node.js, see docs/internals/releasing.md#dependencies',
   );
 }

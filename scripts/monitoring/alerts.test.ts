@@ -112,7 +112,9 @@ describe('docs/operations.md', () => {
   });
 
   test('uses only existing commands', () => {
-    const commands = new Set([...read('cli.md').matchAll(/^### (.+)$/gm)].map(([, name]) => name));
+    const commands = new Set(
+      [...read('reference/cli.md').matchAll(/^### (.+)$/gm)].map(([, name]) => name),
+    );
     const groups = new Set([...commands].map((name) => name?.split(' ')[0]));
     const used = [
       ...read('operations.md').matchAll(/(?:^|[`] *|-- )walrus ([a-z-]+)(?: ([a-z-]+))?/gm),

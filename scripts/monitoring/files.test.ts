@@ -10,7 +10,7 @@ test.each(monitoringFiles())('$path is generated from code: run `npm run monitor
 });
 
 // Finds a metric whose registration registeredMetrics.ts does not call.
-test('docs/metrics.md has exactly the metrics that the code of the product names', () => {
+test('docs/reference/metrics.md has exactly the metrics that the code of the product names', () => {
   const read = (file: string): string => fs.readFileSync(path.join(ROOT, file), 'utf8');
   const named = fs
     .globSync('{cli,client,node,operator}/**/*.ts', { cwd: ROOT })
@@ -18,6 +18,6 @@ test('docs/metrics.md has exactly the metrics that the code of the product names
     .flatMap((file) => read(file).match(/(?<=')walrus_\w+(?=')/g) ?? [])
     .map((name) => name.replace(/_bucket$/, ''))
     .filter((name) => name !== 'walrus_cluster'); // a label
-  const documented = read('docs/metrics.md').match(/(?<=^\| `)walrus_\w+/gm);
+  const documented = read('docs/reference/metrics.md').match(/(?<=^\| `)walrus_\w+/gm);
   expect(new Set(documented)).toEqual(new Set(named));
 });

@@ -23,7 +23,7 @@ function yaml(value: unknown): string {
 
 export function monitoringFiles(): readonly MadeFile[] {
   return [
-    { path: 'docs/metrics.md', content: metricsDocument(registeredMetrics()) },
+    { path: 'docs/reference/metrics.md', content: metricsDocument(registeredMetrics()) },
     {
       path: 'helm/walrus/files/operator-alerts.yaml',
       content: yaml({ groups: operatorAlerts(null) }),

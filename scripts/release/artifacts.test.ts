@@ -44,9 +44,9 @@ test('verifyChecksums() names each changed or missing artifact', () => {
 
 test('the manual lists exactly the artifacts, and loads only rule files among them', () => {
   const names = Object.values(artifactsOf({ folder: '', version: 'VERSION' }));
-  expect(fs.readFileSync('docs/releasing.md', 'utf8').match(/(?<=^\| `)walrus-[^`]+/gm)).toEqual(
-    names,
-  );
+  expect(
+    fs.readFileSync('docs/internals/releasing.md', 'utf8').match(/(?<=^\| `)walrus-[^`]+/gm),
+  ).toEqual(names);
   const loaded = fs.readFileSync('docs/monitoring.md', 'utf8').match(/(?<=rule_files: \[)[^\]]+/g);
   expect(names).toEqual(expect.arrayContaining([...loaded!]));
 });

@@ -1,4 +1,7 @@
-/** `npm run release`: builds and verifies the artifacts of a release. See docs/releasing.md. */
+/**
+ * `npm run release`: builds and verifies the artifacts of a release. See
+ * docs/internals/releasing.md.
+ */
 import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';

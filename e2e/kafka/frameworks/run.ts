@@ -1,5 +1,6 @@
 /**
- * Kafka's frameworks, unchanged, against real nodes (docs/testing.md). Each gets its own cluster.
+ * Kafka's frameworks, unchanged, against real nodes (docs/internals/testing.md). Each gets its own
+ * cluster.
  */
 import { messageOf } from '../../../base/errors.ts';
 import { ServerProcess } from '../../launcher/serverProcess.ts';

@@ -22,7 +22,7 @@ export const IDENTITY = {
     description:
       'The cluster that this node belongs to; data of any other is rejected. Empty: taken from ' +
       'the data directory or the joined cluster, or random for a new cluster. With `join`, an ' +
-      'empty data directory is formatted for this cluster immediately (docs/admin-api.md).',
+      'empty data directory is formatted for this cluster immediately (docs/reference/admin-api.md).',
   }),
   zone: text({
     default: '',
@@ -54,7 +54,7 @@ export const IDENTITY = {
       'Peer addresses that a node with an empty data directory tries in turn until it has ' +
       'joined their cluster. Without `join` and `seeds`, it creates a cluster. With ' +
       '`clusterId`, all nodes can share one list that includes themselves, and wait until one ' +
-      'is told to create the cluster (docs/admin-api.md).',
+      'is told to create the cluster (docs/reference/admin-api.md).',
   }),
   initialPeers: addresses({
     default: [],

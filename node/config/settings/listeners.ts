@@ -60,7 +60,7 @@ export const LISTENERS = {
   clientListenerAddresses: pairs<ListenerAddress>({
     description:
       'The address advertised for each listener, like `advertised.listeners` in Kafka. Defaults ' +
-      'to the one set through the admin API (docs/admin-api.md), then to that of `clientPort`.',
+      'to the one set through the admin API (docs/reference/admin-api.md), then to that of `clientPort`.',
     example: 'external=node-1.example.com:9094',
     read: (listener, address) => ({ listener, address }),
     problemOf: listenerAddressesProblem,

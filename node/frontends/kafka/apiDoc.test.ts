@@ -5,7 +5,7 @@ import { WalrusError } from '../../../base/errors.ts';
 import { KAFKA_ERROR, kafkaErrorOf } from '../../../protocol/kafka/errors.ts';
 import { SERVED } from './handlers.ts';
 
-const FILE = 'docs/kafka-api.md';
+const FILE = 'docs/reference/kafka-api.md';
 const NAMES = new Map<number, string>(
   Object.entries(KAFKA_ERROR).map(([name, code]) => [code, name]),
 );
@@ -13,7 +13,7 @@ const FAILURES = (['NOT_LEADER', 'NOT_ENOUGH_REPLICAS', 'DISK_FULL', 'TIMED_OUT'
   (code) => new WalrusError(code, 'Failed'),
 );
 
-test('docs/kafka-api.md has the requests that nodes serve, with versions and error codes', () => {
+test('docs/reference/kafka-api.md has the requests that nodes serve, with versions and error codes', () => {
   const rows = [...SERVED.values()]
     .sort((a, b) => a.api.key - b.api.key)
     .map(({ name, versions, isBeforeAuthentication }) => {

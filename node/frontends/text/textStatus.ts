@@ -1,5 +1,6 @@
 /**
- * The responses to `STATE t` and `METRICS`: the ancestor's field names, in JSON (docs/protocol.md).
+ * The responses to `STATE t` and `METRICS`: the ancestor's field names, in JSON
+ * (docs/reference/protocol.md).
  */
 import type { TextMetrics, TextTopicState } from '../../../protocol/text.ts';
 import { nodeOfServer } from '../../raft/types.ts';

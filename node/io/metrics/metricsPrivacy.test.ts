@@ -92,7 +92,8 @@ test('every label of a node is either hidden or known to name nothing of a user'
   const harmless =
     'cause code direction kind limit mirror outcome port protocol reason role state type version';
   const rows =
-    fs.readFileSync('docs/metrics.md', 'utf8').match(/^\| `walrus_(?!operator).*/gm) ?? [];
+    fs.readFileSync('docs/reference/metrics.md', 'utf8').match(/^\| `walrus_(?!operator).*/gm) ??
+    [];
   const labels = new Set(rows.flatMap((row) => row.split('|')[3]?.match(/\w+/g) ?? []));
   expect(labels).toEqual(new Set([...NAMING_LABELS, ...harmless.split(' ')]));
 });

@@ -98,7 +98,7 @@ describe('the encoding of a boot table', () => {
     const empty = encodeBootTable({ writes: 1, own, heard: new Map() });
     expect(empty.length).toBe(BOOT_TABLE_HEADER_BYTES);
     const heading = `### Table of boots, \`boots\` (two slots of ${BOOT_TABLE_SLOT_BYTES} bytes; ${BOOT_TABLE_HEADER_BYTES} bytes, then the servers)`;
-    expect(readFileSync('docs/disk-format.md', 'utf8')).toContain(heading);
+    expect(readFileSync('docs/internals/disk-format.md', 'utf8')).toContain(heading);
   });
 
   test('reports any changed byte as damage, and names an unknown version', () => {

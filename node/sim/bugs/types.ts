@@ -5,7 +5,7 @@ import type { ScenarioKind } from '../scenarios.ts';
 
 export interface PlantedBug {
   readonly name: string;
-  /** The rule in docs/design.md or in the Raft paper. */
+  /** The rule in docs/internals/design.md or in the Raft paper. */
   readonly rule: string;
   readonly what: string;
   readonly changes: readonly SourceChange[];

@@ -10,14 +10,14 @@ import { nameSharedLayouts } from '../../../base/testing/sharedLayouts.ts';
 import { COMMAND_NUMBERS, decodeCommand, encodeCommand } from './commandCodec.ts';
 import { COMMAND_FIELDS } from './commandFields.ts';
 
-test('docs/metadata-format.md has the fields of every command: UPDATE_GOLDEN=1 regenerates them', () => {
+test('docs/internals/metadata-format.md has the fields of every command: UPDATE_GOLDEN=1 regenerates them', () => {
   const byNumber = COMMAND_TYPES.toSorted((a, b) => COMMAND_NUMBERS[a] - COMMAND_NUMBERS[b]);
   const rows = byNumber.map(
     (type) =>
       `| ${COMMAND_NUMBERS[type]} | ${type} | ${COMMAND_FIELDS[type].layout.slice(1, -1)} |`,
   );
   const head = '| type | command | fields |';
-  const file = 'docs/metadata-format.md';
+  const file = 'docs/internals/metadata-format.md';
   const doc = readFileSync(file, 'utf8');
   const table = nameSharedLayouts([head, '|---:|---|---|', ...rows].join('\n'), doc);
   const from = doc.indexOf(head);

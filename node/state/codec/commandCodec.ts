@@ -5,7 +5,7 @@
  * |---:|-----:|-----------------------------------------------|
  * |  0 |    1 | command version: 1, but see `versionOf`       |
  * |  1 |    1 | type: see COMMAND_NUMBERS                     |
- * |  2 |      | the command's fields: docs/metadata-format.md |
+ * |  2 |      | the command's fields: docs/internals/metadata-format.md |
  *
  * Nothing may follow. The Raft log checksums its entries, so there is no checksum here. A version
  * or type that is not known is refused, never guessed: a node that skipped it would continue with

@@ -1,7 +1,7 @@
 /**
  * What each command consists of in the log, after the version and type bytes;
- * docs/metadata-format.md shows the same. The fields of a command never change once released; a
- * changed command gets a new type number.
+ * docs/internals/metadata-format.md shows the same. The fields of a command never change once
+ * released; a changed command gets a new type number.
  */
 import { HOST_ACL, ACL, USER } from '../../../base/access/accessFields.ts';
 import {

@@ -1,4 +1,4 @@
-/** A segment in a metadata snapshot. Table: docs/metadata-format.md. */
+/** A segment in a metadata snapshot. Table: docs/internals/metadata-format.md. */
 import { assertDefined } from '../../../base/assert.ts';
 import type { ByteReader, ByteWriter } from '../../../base/binary/bytes.ts';
 import { choice } from '../../../base/binary/fields.ts';

@@ -6,7 +6,7 @@
  * |--------:|-----:|-----------------------------------------------------|
  * |       0 |    4 | magic, 0x534d5257 ("WRMS")                          |
  * |       4 |    2 | snapshot version: 3 to 13 at feature levels 1 to 11 |
- * |       6 |      | sections in order: docs/metadata-format.md          |
+ * |       6 |      | sections in order: docs/internals/metadata-format.md          |
  * | end - 4 |    4 | CRC-32C of everything before                        |
  *
  * A place is a u16: the position of its disk in the section of disks. A version that is not known

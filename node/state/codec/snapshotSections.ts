@@ -1,6 +1,6 @@
 /**
  * The sections of a metadata snapshot, in the order in which they are written. Table:
- * docs/metadata-format.md.
+ * docs/internals/metadata-format.md.
  */
 import {
   USER_FIELDS,

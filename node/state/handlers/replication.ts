@@ -1,4 +1,4 @@
-/** Which replication settings there are (docs/design.md). */
+/** Which replication settings there are (docs/internals/design.md). */
 import type { Replication } from '../types.ts';
 
 const ACK_QUORUM_OF: Readonly<Record<number, number>> = { 1: 1, 3: 2, 5: 3 };

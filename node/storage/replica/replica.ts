@@ -1,6 +1,6 @@
 /**
  * A replica as the replication layer sees it: who may append (W2), fences, reads, evidence
- * (docs/design.md).
+ * (docs/internals/design.md).
  */
 import { assert } from '../../../base/assert.ts';
 import { NEW_BUFFERS } from '../../../base/binary/bufferPool.ts';

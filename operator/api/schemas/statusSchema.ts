@@ -7,7 +7,7 @@ import { STATUS_QUOTAS_MAX } from '../limits.ts';
 
 const condition = object({
   type: described(
-    'The type of the condition: see docs/kubernetes-reference.md.',
+    'The type of the condition: see docs/reference/kubernetes-reference.md.',
     Type.String({ maxLength: 64 }),
   ),
   status: described(

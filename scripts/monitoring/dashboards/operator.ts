@@ -80,7 +80,7 @@ const cluster: Row = {
     table({
       title: 'Conditions',
       description:
-        'The conditions of this cluster. docs/kubernetes-reference.md says what to do for each reason.',
+        'The conditions of this cluster. docs/reference/kubernetes-reference.md says what to do for each reason.',
       unit: 'none',
       width: 12,
       queries: [{ expr: `max by (type, status, reason) (${ofCluster(CONDITION)})`, legend: '' }],

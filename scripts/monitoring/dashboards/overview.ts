@@ -236,7 +236,7 @@ const refusals: Row = {
   panels: [
     graph({
       title: 'Failed requests',
-      description: 'Error responses, by code. docs/errors.md explains the codes.',
+      description: 'Error responses, by code. docs/reference/errors.md explains the codes.',
       unit: 'reqps',
       width: 16,
       queries: [

@@ -1,4 +1,7 @@
-/** The stored members of a consumer or share group. The layout is in docs/metadata-format.md. */
+/**
+ * The stored members of a consumer or share group. The layout is in
+ * docs/internals/metadata-format.md.
+ */
 import { ByteReader, ByteWriter } from '../../../../base/binary/bytes.ts';
 import {
   choice,

@@ -1,6 +1,6 @@
 /**
  * The members of a group as the metadata stores them for the next coordinator. The layout is in
- * docs/metadata-format.md.
+ * docs/internals/metadata-format.md.
  */
 import { ByteReader, ByteWriter } from '../../../../base/binary/bytes.ts';
 import {
