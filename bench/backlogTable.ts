@@ -1,8 +1,7 @@
-/** Writes the results of the item `backlog` into docs/reference/benchmarks.md and the README. */
+/** Writes the results of the item `backlog` into docs/reference/benchmarks.md. */
 import path from 'node:path';
 import { rewriteMarked } from './documents.ts';
 import { KAFKA_NAME } from './kafkaDriver.ts';
-import { writeReadmeTable } from './readmeTable.ts';
 import { table } from './report.ts';
 import type { MeasurementResult } from './run.ts';
 import { fullNumber } from './stats.ts';
@@ -27,5 +26,4 @@ export function writeBacklog(
     heading,
     table(['Backlog', 'Unit', 'Walrus', KAFKA_NAME], rows),
   ]);
-  writeReadmeTable(root);
 }

@@ -124,9 +124,10 @@ test('compares one Walrus run with all peers, and skips an unavailable one', asy
 });
 
 test.each([
-  ['--only spool', 'spool'],
-  ['--only spool --no-write', undefined],
-  ['--only spool-1', undefined],
+  ['--only bullmq', 'bullmq'],
+  ['--only bullmq --no-write', undefined],
+  ['--only bullmq-1', undefined],
+  ['--only spool', undefined],
 ])('writes the manual only after a whole run: %s', (line, documented) => {
   expect(parseOptions(line.split(' '))).toMatchObject({ documented });
 });

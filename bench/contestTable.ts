@@ -14,7 +14,7 @@ export function writeContests(
 ): void {
   const rows = contests.flatMap(({ title, comparisons }) =>
     comparisons.map(({ baselineName, subject, baseline, ratio }) => [
-      title.replace('embedded, ', ''),
+      title,
       baselineName,
       fullNumber(subject.rate.median),
       fullNumber(baseline.rate.median),

@@ -1,6 +1,7 @@
 /**
  * `node bench/kafkajsLosses.ts walrus|kafka`: counts what kafkajs loses and doubles on three nodes
- * or three brokers, while segments end, and through a rolling restart (docs/kafka-clients.md).
+ * or three brokers, while segments end, and through a rolling restart
+ * (docs/reference/kafka-clients.md).
  */
 import fs from 'node:fs';
 import os from 'node:os';

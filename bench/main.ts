@@ -35,7 +35,6 @@ import { compare, contest, measure } from './run.ts';
 import type { ComparisonResult, ContestResult, MeasurementResult } from './run.ts';
 import type { BenchContext, BenchItem } from './types.ts';
 
-const SCALE_OUT = new ScaleOut();
 const ITEMS: readonly BenchItem[] = [
   ...EMBEDDED_ITEMS,
   FIRST_RECORD,
@@ -44,7 +43,7 @@ const ITEMS: readonly BenchItem[] = [
   REPLACE_NODE,
   LARGE_DISK,
   SCHEMA_LOOKUP,
-  SCALE_OUT,
+  new ScaleOut(),
   ...FLEET_ITEMS,
   ...SPOOL_ITEMS,
   ...NATS_ITEMS,
@@ -137,11 +136,9 @@ async function run(options: BenchOptions, items: readonly BenchItem[]): Promise<
       : `${JSON.stringify(all)}\n\n${tables}`,
   );
   if (failures.length > 0) process.exitCode = 1;
-  else if (options.documented === 'kafka-scale-out')
-    SCALE_OUT.writeDocuments(`Walrus ${versionOf(ROOT)}, ${machineOf(before)}`);
   else if (options.documented === 'backlog')
     writeBacklog(ROOT, measurements, describeRun(before, options));
-  else if (options.documented !== undefined)
+  else if (options.documented === 'bullmq')
     writeContests(ROOT, options.documented, contests, describeRun(before, options));
 }
 

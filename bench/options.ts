@@ -1,7 +1,7 @@
 /** The command line of `npm run bench`. */
 import { parseArgs } from 'node:util';
 
-const DOCUMENTED = ['spool', 'nats', 'bullmq', 'backlog', 'kafka-scale-out'] as const;
+const DOCUMENTED = ['bullmq', 'backlog'] as const;
 
 export interface BenchOptions {
   /** Names of items, or the beginnings of names; empty for the default ones. */
@@ -23,7 +23,7 @@ export function usage(items: readonly string[]): string {
   --capacity           the same at rising rates, until latency bends
   --interfaces         as the first option: each feature through each interface; has its own --help
   --only NAME[,NAME]   only these items, or those whose names begin so; default: append, durable and topics
-  --no-write           with spool, nats, bullmq, backlog or kafka-scale-out: leaves the documents as they are
+  --no-write           with bullmq or backlog: leaves the manual as it is
   --seconds N          about how long one leg lasts, default 3
   --rounds N           legs of each side, default 5
   --data-dir DIR       a directory on the disk to be measured, default: the temporary one

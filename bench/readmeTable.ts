@@ -1,7 +1,4 @@
-/**
- * The README's one table: an excerpt of docs/reference/benchmarks.md, whichever benchmark has run
- * last.
- */
+/** The README's one table: an excerpt of the headline in docs/reference/benchmarks.md. */
 import fs from 'node:fs';
 import path from 'node:path';
 import { rewriteMarked } from './documents.ts';
@@ -12,12 +9,13 @@ import { table } from './report.ts';
 /** The name of a row, or the names of similar loads, of which the less flattering one is shown. */
 type Choice = string | readonly string[];
 
-const STEADY: Choice = ['steady-16', 'new-steady-16'];
-const WRITE: Choice = ['write-100', 'fixed-100'];
-const SPEED_ROWS = [STEADY, 'read-100', WRITE];
-const THREAD_ROWS = [WRITE];
-const BACKLOG_ROW = 'from the device, rate';
-const CPU_UNIT = 'µs per record';
+const CHOICES: readonly Choice[] = [
+  ['steady-16', 'new-steady-16'],
+  ['write-100', 'fixed-100'],
+  'read-100',
+  'commit-1',
+  'transact-16',
+];
 const HEADER = ['Workload', 'Unit', 'Walrus', KAFKA_NAME];
 const RATIO_COLUMN = HEADER.length;
 
@@ -25,25 +23,9 @@ type Cells = readonly string[];
 
 export function writeReadmeTable(root: string): void {
   const page = fs.readFileSync(path.join(root, 'docs/reference/benchmarks.md'), 'utf8');
-  const speeds = readSection(page, 'headline');
-  const everyday = readSection(page, 'everyday');
-  const backlog = readSection(page, 'backlog');
-  const rows = [
-    ...prefixTitles('', selectRows(speeds.rows, SPEED_ROWS)),
-    ...prefixTitles(
-      'first read of a backlog ',
-      backlog.rows.filter(([title]) => title === BACKLOG_ROW),
-    ),
-    ...prefixTitles('busiest thread: ', selectRows(readSection(page, 'threads').rows, THREAD_ROWS)),
-    ...prefixTitles(
-      '30 small services: ',
-      everyday.rows.filter(([, unit]) => unit === CPU_UNIT),
-    ),
-  ];
-  rewriteMarked(path.join(root, 'README.md'), 'figures', [
-    table(HEADER, rows),
-    `- Small services: ${everyday.notes}\n- The backlog: ${backlog.notes}\n- The others: ${speeds.notes}`,
-  ]);
+  const { rows, notes } = readSection(page, 'headline');
+  const chosen = selectRows(rows, CHOICES).map((cells) => cells.slice(0, HEADER.length));
+  rewriteMarked(path.join(root, 'README.md'), 'figures', [table(HEADER, chosen), notes]);
 }
 
 /** Returns the body of a section's table, and its sentences: the run and any problems. */
@@ -73,8 +55,4 @@ export function selectRows(rows: readonly Cells[], choices: readonly Choice[]): 
 function findWorst(rows: readonly Cells[]): Cells | undefined {
   const ratios = rows.map((cells) => Number(cells[RATIO_COLUMN]));
   return rows[ratios.indexOf(Math.min(...ratios.filter(Number.isFinite)))];
-}
-
-function prefixTitles(prefix: string, rows: readonly Cells[]): string[][] {
-  return rows.map(([title = '', ...rest]) => [prefix + title, ...rest].slice(0, HEADER.length));
 }

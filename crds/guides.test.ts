@@ -65,13 +65,9 @@ test("Argo CD's health check covers every kind, and names only reasons that exis
 test.each([
   'kubernetes',
   'kubernetes-cloud',
-  'kubernetes-external-access',
-  'kubernetes-policies',
   'kubernetes-runbook',
-  'kubernetes-scaling',
-  'kubernetes-teams',
+  'kubernetes-security',
   'kubernetes-topics-users',
-  'ingress',
   'monitoring',
 ])('the manifests and patches in docs/%s.md match the CRDs', (page) => {
   const examples = /(?<=```yaml\n)[^`]+|(?<=<<YAML\n)[^`]+(?=\nYAML)|(?<= -p ')[^']+/g;

@@ -93,8 +93,8 @@ spec:
                   x-kubernetes-validations:
                     - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
                       message: "must be a namespace name: lower-case letters, digits and hyphens"
-                  description: "The namespace of the WalrusCluster, whose spec.grants must name this one: see docs/kubernetes-teams.md.
-                    Default: the object's own."
+                  description: "The namespace of the WalrusCluster, whose spec.grants must name this one: see
+                    docs/kubernetes-topics-users.md#teams. Default: the object's own."
                 topicName:
                   type: string
                   maxLength: 249

@@ -1,4 +1,4 @@
-# Health checks of Walrus's resources for Argo CD (docs/kubernetes-gitops.md):
+# Health checks of Walrus's resources for Argo CD (docs/kubernetes.md#flux-argo-cd-and-velero):
 #   kubectl -n argocd patch configmap argocd-cm --patch-file helm/argocd-health.yaml
 data:
   resource.customizations.health.walrus.io_WalrusCluster: &check |

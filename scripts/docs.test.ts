@@ -133,15 +133,12 @@ test.each([
 });
 
 test.each([
-  ['acls.md', ['acl']],
-  ['administration.md', ['reassignment', 'retention']],
-  ['authentication.md', ['sasl']],
+  ['acls.md', ['acl', 'quota']],
+  ['administration.md', ['rack awareness', 'reassignment', 'retention']],
+  ['authentication.md', ['mtls', 'sasl']],
   ['concepts.md', ['high watermark', 'idempotent producer', 'isr', 'replication factor']],
   ['groups.md', ['committed offset', 'consumer group', 'consumer lag', 'rebalance']],
   ['kafka.md', ['advertised listeners', 'bootstrap server', 'compaction', 'transactions']],
-  ['placement.md', ['rack awareness']],
-  ['quotas.md', ['quota']],
-  ['tls.md', ['mtls']],
 ])('docs/%s has headings for %j', (page, terms) => {
   const headings = headingsOf(`docs/${page}`).join('\n');
   expect(terms.filter((term) => !headings.includes(term))).toEqual([]);

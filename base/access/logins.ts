@@ -1,4 +1,4 @@
-/** How the clients of a listener authenticate (docs/listeners.md). */
+/** How the clients of a listener authenticate (docs/security.md#listeners). */
 
 /** SASL's names, and CERTIFICATE: a client certificate names the user. */
 export const MECHANISMS = [

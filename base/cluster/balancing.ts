@@ -1,4 +1,4 @@
-/** The terms of balancing (docs/balancing.md). */
+/** The terms of balancing (docs/administration.md#partition-reassignment). */
 
 /** Their positions are sent to clients, so only append. */
 export const MOVE_REASONS = [

@@ -12,8 +12,6 @@ import { KafkaDriver, javaWithKafka } from '../kafkaDriver.ts';
 import { readDeviceWrites } from '../machine.ts';
 import { rewriteMarked } from '../documents.ts';
 import { stopAll, threadMs } from '../processes.ts';
-import { writeReadmeTable } from '../readmeTable.ts';
-import { drawCapacity } from './chart.ts';
 import { USUAL_RATE, capacityTable, everydayTable, summarizeStep } from './tables.ts';
 import type { Round, SideResults, Step } from './tables.ts';
 
@@ -24,7 +22,7 @@ const USAGE = `npm run bench -- --everyday|--capacity [options]: 30 services on 
   --seconds N        of a round, default 30, or 5 with --capacity
   --warm-up N        the most seconds of load until a cluster's costs are level, default 400
   --data-dir DIR     a directory on the disk to be measured, default: the temporary one
-  --no-write         leaves README.md and docs/reference/benchmarks.md alone
+  --no-write         with --everyday: leaves docs/reference/benchmarks.md alone
 `;
 const SETUP = { nodeCount: 3, hasTls: false };
 /** In shorter rounds, noise hides that a JVM is still gaining. */
@@ -42,7 +40,8 @@ interface Load {
   readonly roundsPerRate: number;
   readonly defaultSeconds: number;
   tabulate(sides: readonly SideResults[]): string;
-  writeDocuments(paragraphs: readonly string[], sides: readonly SideResults[]): void;
+  /** The marked part of the manual that gets the results; null if they are only printed. */
+  readonly section: string | null;
 }
 
 const LOADS = {
@@ -54,10 +53,7 @@ const LOADS = {
     roundsPerRate: 1,
     defaultSeconds: 30,
     tabulate: everydayTable,
-    writeDocuments(paragraphs): void {
-      rewriteMarked(PAGE, 'everyday', paragraphs);
-      writeReadmeTable(ROOT);
-    },
+    section: 'everyday',
   },
   '--capacity': {
     recordBytes: 200,
@@ -67,10 +63,7 @@ const LOADS = {
     roundsPerRate: 3,
     defaultSeconds: 5,
     tabulate: capacityTable,
-    writeDocuments(paragraphs, sides): void {
-      fs.writeFileSync(path.join(ROOT, 'docs/images/capacity.svg'), drawCapacity(sides));
-      rewriteMarked(PAGE, 'capacity', paragraphs);
-    },
+    section: null,
   },
 } satisfies Record<string, Load>;
 
@@ -119,7 +112,8 @@ export async function runServices(
     .map(({ name }) => `The warm-up of ${name} hit its limit, so it may be faster than shown.`);
   const paragraphs = [options.load.tabulate(sides), heading, ...warnings];
   process.stdout.write(`${paragraphs.join('\n\n')}\n`);
-  if (options.writesDocuments) options.load.writeDocuments(paragraphs, sides);
+  const { section } = options.load;
+  if (options.writesDocuments && section !== null) rewriteMarked(PAGE, section, paragraphs);
 }
 
 /** @throws {Error} with what is wrong. */

@@ -1,5 +1,4 @@
 import { expect, test } from '@jest/globals';
-import { drawCapacity } from './chart.ts';
 import { capacityTable, everydayTable, summarizeStep } from './tables.ts';
 
 const ROUND = {
@@ -31,9 +30,4 @@ test('a step shows the round with the median p99, per second that it really took
   expect(capacityTable([{ ...SIDE, steps: [summarizeStep(2000, rounds)] }])).toContain(
     '| Walrus | 2,000 | 7.00 | 9.00 / 12.0 / 100 | 0.5 | 1,500 | 1,000 | 20.0 | 90.0 | 40.0 | 500 | 6.00 |',
   );
-});
-
-test('the chart has logarithmic axes', () => {
-  const steps = [1, 10, 100].map((ms) => summarizeStep(1000 * ms, [{ ...ROUND, p50Ms: ms }]));
-  expect(drawCapacity([{ ...SIDE, steps }])).toContain('points="56,340 356,190 656,40"');
 });

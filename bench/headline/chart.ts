@@ -1,5 +1,4 @@
 /** The ratios to Kafka as SVG. It has its own background, so it is readable on any page. Pure. */
-import { svgText } from '../svg.ts';
 import type { Comparison } from './comparisons.ts';
 
 /** A column of bars. All panels have the same rows. */
@@ -80,4 +79,12 @@ function drawPanel({ title, comparisons }: Panel, axisX: number, doublingWidth: 
     ...bars,
     `<line x1="${axisX}" x2="${axisX}" y1="${topOf(-1)}" y2="${topOf(comparisons.length)}"/>`,
   ];
+}
+
+function svgText(x: number, y: number, content: string, attributes = ''): string {
+  return `<text x="${x}" y="${y}"${attributes}>${escaped(content)}</text>`;
+}
+
+function escaped(content: string): string {
+  return content.replaceAll('&', '&amp;').replaceAll('<', '&lt;');
 }

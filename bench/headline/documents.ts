@@ -9,25 +9,20 @@ import { compareRows } from './comparisons.ts';
 import type { Results } from './results.ts';
 import { joinPasses } from './rows.ts';
 import { sizingTable } from './sizing.ts';
-import {
-  cappedTable,
-  comparisonTable,
-  detailTable,
-  failoverTable,
-  problemsOf,
-  warmUpTable,
-} from './tables.ts';
+import { cappedTable, comparisonTable, problemsOf } from './tables.ts';
 
 const PAGE = 'docs/reference/benchmarks.md';
 const CHART = '../images/headline.svg';
 const CHART_TEXT = "Each workload's ratio to Kafka, in speed and in the busiest thread's CPU time";
+/** The table has the busiest thread of this row, and the chart that of every row. */
+const THREAD_ROW = 'fixed-100';
 
 /** The version, the day, the machine and the command. */
 export function headingOf({ version, machine, command }: Results): string {
   return `Walrus ${version}, ${machine}, \`${command}\`.`;
 }
 
-/** Writes the tables and the chart. */
+/** Writes the table, the chart and the README's excerpt. */
 export function writeHeadline(root: string, results: Results): void {
   const sides = joinPasses(results.passes);
   const speeds = compareRows(sides, 'values');
@@ -41,17 +36,15 @@ export function writeHeadline(root: string, results: Results): void {
   ]);
   fs.writeFileSync(path.join(root, path.dirname(PAGE), CHART), chart);
 
-  const page = path.join(root, PAGE);
-  rewriteMarked(page, 'headline', [
+  const thread = threads
+    .filter(({ row }) => row.name === THREAD_ROW)
+    .map((each) => ({ ...each, unit: `${each.unit} in the busiest thread` }));
+  rewriteMarked(path.join(root, PAGE), 'headline', [
     headingOf(results),
     ...problems,
     `![${CHART_TEXT}](${CHART})`,
-    comparisonTable('Workload', [...speeds, ...tails]),
+    comparisonTable('Workload', [...speeds, ...tails, ...thread]),
   ]);
-  rewriteMarked(page, 'threads', [comparisonTable('Workload', threads)]);
-  rewriteMarked(page, 'failover', [failoverTable(sides)]);
-  rewriteMarked(page, 'warm-up', [warmUpTable(results.passes)]);
-  rewriteMarked(page, 'details', [detailTable(sides)]);
   writeReadmeTable(root);
 }
 

@@ -14,7 +14,7 @@ import type { Results } from './results.ts';
 import { joinPasses } from './rows.ts';
 import type { Figures } from './rows.ts';
 import { sizingTable } from './sizing.ts';
-import { comparisonTable, scalingTable, targetTable } from './tables.ts';
+import { comparisonTable, detailTable, scalingTable, targetTable, warmUpTable } from './tables.ts';
 
 function figures(...values: number[]): Figures {
   return {
@@ -45,7 +45,7 @@ const RESULTS: Results = {
       name: 'Walrus',
       nodeCount: 3,
       rows: {
-        'write-100': figures(123_456),
+        'fixed-100': figures(123_456),
         'read-16': figures(400, 600),
         'failover-10000': figures(4000, 5000),
       },
@@ -55,7 +55,7 @@ const RESULTS: Results = {
     {
       name: KAFKA_NAME,
       nodeCount: 3,
-      rows: { 'write-100': { ...figures(61_728), threadMicros: 1 } },
+      rows: { 'fixed-100': { ...figures(61_728), threadMicros: 1 } },
       warmUp: { seconds: 400, gain: 5, hasConverged: false },
       failedRows: ['read-16'],
     },
@@ -193,6 +193,13 @@ test('setups name their nodes and TLS', () => {
   expect(() => parseHeadlineOptions(['--setups', '2'])).toThrow('3 to 24 nodes');
 });
 
+test('the printed tables have each range, the failover and the warm-up', () => {
+  const details = detailTable(joinPasses(RESULTS.passes));
+  expect(details).toContain('| `read-16` | Walrus | records/s | 500 | 400 | 600 |');
+  expect(details).toContain('| `failover-10000` | Walrus | ms | 4,500 | 4,000 | 5,000 |');
+  expect(warmUpTable(RESULTS.passes)).toContain('| Walrus | 90 | 2.00 | converged |');
+});
+
 test('a run rewrites the marked parts of the documents', () => {
   const names = ['README.md', 'docs/reference/benchmarks.md'];
   for (const name of names) fs.cpSync(name, path.join(root, name));
@@ -202,18 +209,14 @@ test('a run rewrites the marked parts of the documents', () => {
   const read = (name: string): string => fs.readFileSync(path.join(root, name), 'utf8');
   expect(read('docs/reference/benchmarks.md')).toContain('| 123,000 | 61,700 | 2.00 | Walrus |');
   expect(read('docs/reference/benchmarks.md')).toContain('| 2.00 | 1.00 | 0.50 | **Kafka** |');
-  expect(read('README.md')).toContain('| 30 small services: CPU time of all nodes |');
   for (const text of names.map(read)) {
     expect(text).toContain('Walrus 1.2.3, today, `npm run bench -- --headline --rounds');
-    expect(text).toContain('100 partitions | records/s | 123,000 | 61,700 |');
-    expect(text).toContain('100 partitions | µs per record | 2.00 | 1.00 |');
+    expect(text).toContain('30 records | records/s | 123,000 | 61,700 |');
+    expect(text).toContain('30 records | µs per record in the busiest thread | 2.00 | 1.00 |');
     expect(text).toContain(`A warm-up of ${KAFKA_NAME} hit its limit`);
     expect(text).toContain(`\`read-16\` failed on ${KAFKA_NAME}`);
   }
   const page = read('docs/reference/benchmarks.md');
-  expect(page).toContain('| `read-16` | Walrus | records/s | 500 | 400 | 600 |');
-  expect(page).toContain('| 10,000 | 2 | 4.00 | 5.00 |');
-  expect(page).toContain('| Walrus | 90 | 2.00 | converged |');
   expect(page).not.toContain('| target |');
   expect(page).toContain('| 3 nodes | failed |');
   expect(read('docs/images/headline.svg')).toContain('Walrus 1.2.3 beside');

@@ -87,21 +87,6 @@ export function cappedTable(sides: Sides): string {
   );
 }
 
-/** Each of this checkout's clusters fails over once. */
-export function failoverTable([ours]: Sides): string {
-  const rows = ROWS.filter(({ load }) => load === 'failover').map(({ name, partitions }) => {
-    const values = ours?.rows[name]?.values ?? [];
-    const { min, max } = spreadOf(values);
-    return [
-      fullNumber(partitions),
-      String(values.length),
-      fullNumber(min / 1000),
-      fullNumber(max / 1000),
-    ];
-  });
-  return table(['Partitions', 'Failovers', 'Fastest, s', 'Slowest, s'], rows);
-}
-
 /** How each cluster's warm-up ended, in running order. */
 export function warmUpTable(passes: readonly Pass[]): string {
   const rows = passes.flatMap(({ name, warmUp }) => {

@@ -1,16 +1,10 @@
 /** Three nodes become six under an uneven load, beside Kafka with a reassignment. */
-import fs from 'node:fs';
 import path from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { ROOT } from '../headline/sides.ts';
 import { KafkaDriver, javaWithKafka } from '../kafkaDriver.ts';
-import { rewriteMarked } from '../documents.ts';
 import { threadMs } from '../processes.ts';
-import { table } from '../report.ts';
-import { drawTimelines } from '../scaleOut/chart.ts';
 import { type Side, startKafka, startWalrus } from '../scaleOut/sides.ts';
 import { type Interval, NODES_AFTER, type Timeline, sum, summarize } from '../scaleOut/timeline.ts';
-import { fullNumber } from '../stats.ts';
 import type { BenchContext, Figure, Measurement } from '../types.ts';
 
 const DRIVER_SOURCE = path.resolve(import.meta.dirname, '../scaleOut/ScaleOutDriver.java');
@@ -36,40 +30,24 @@ export class ScaleOut implements Measurement {
   readonly kind = 'measurement';
   readonly name = 'kafka-scale-out';
   readonly title = 'three nodes become six under an uneven load, beside a reassignment in Kafka';
-  readonly #timelines: Timeline[] = [];
 
   async measure(context: BenchContext): Promise<Figure[]> {
     const java = javaWithKafka();
+    const timelines: Timeline[] = [];
     for (const start of [startWalrus, startKafka]) {
       const side = await start(path.join(context.directory, 'scale-out'));
       const driver = new KafkaDriver(java, DRIVER_SOURCE);
       context.say(`${this.name}: ${side.name}`);
       try {
-        this.#timelines.push({ name: side.name, intervals: await runSide(side, driver) });
+        timelines.push({ name: side.name, intervals: await runSide(side, driver) });
       } finally {
         await driver.end();
         await side.end();
       }
     }
-    return this.#timelines.flatMap((timeline) =>
+    return timelines.flatMap((timeline) =>
       summarize(timeline).map((each) => ({ ...each, label: `${timeline.name}: ${each.label}` })),
     );
-  }
-
-  /** Puts the results of `measure` into the manual. @param setting - The version and machine. */
-  writeDocuments(setting: string): void {
-    const timelines = this.#timelines;
-    const columns = timelines.map(summarize);
-    const rows = (columns[0] ?? []).map(({ label, unit }, row) => [
-      `${label}, ${unit}`,
-      ...columns.map((figures) => fullNumber(figures[row]?.values[0] ?? NaN)),
-    ]);
-    fs.writeFileSync(path.join(ROOT, 'docs/images/scale-out.svg'), drawTimelines(timelines));
-    rewriteMarked(path.join(ROOT, 'docs/reference/benchmarks.md'), 'scale-out', [
-      `${setting}, \`npm run bench -- --only ${this.name}\`.`,
-      "![Each node's produced bytes and CPU during a scale-out](../images/scale-out.svg)",
-      table(['Figure', ...timelines.map(({ name }) => name)], rows),
-    ]);
   }
 }
 

@@ -1,5 +1,4 @@
 import { expect, test } from '@jest/globals';
-import { drawTimelines } from './chart.ts';
 import { summarize } from './timeline.ts';
 
 const intervals = [
@@ -16,10 +15,4 @@ test('summarizes the time before, during and at the end of a scale-out', () => {
 test('reports no time if the new nodes never take their share', () => {
   const [time] = summarize({ name: 'Walrus', intervals: intervals.slice(0, 2) });
   expect(time?.values).toEqual([Infinity]);
-});
-
-test('draws two lines for each node, also for one that starts later', () => {
-  const svg = drawTimelines([{ name: 'Walrus', intervals }]);
-  expect(svg.match(/<polyline/g)).toHaveLength(12);
-  expect(svg).not.toContain('NaN');
 });

@@ -19,7 +19,7 @@ export const nodeList: CommandBody = {
   args: [],
   flags: {},
   notes: [
-    "Each node's load, the busiest partitions and the recent moves follow on stderr, or as `load` with `--json`. Load is an estimated share of one core (docs/balancing.md).",
+    "Each node's load, the busiest partitions and the recent moves follow on stderr, or as `load` with `--json`. Load is an estimated share of one core (docs/administration.md#partition-reassignment).",
   ],
   async run(context) {
     const { admin } = await context.client();

@@ -1,4 +1,4 @@
-/** Reads the file of `--from-config` (docs/mirror-sources.md). */
+/** Reads the file of `--from-config` (docs/reference/mirror-sources.md). */
 import fs from 'node:fs';
 import path from 'node:path';
 import type { ConnectionOptions } from 'node:tls';

@@ -39,7 +39,7 @@ export const SOURCE_HINTS = {
   METADATA_UNAVAILABLE: 'retry when the cluster is healthy',
   MALFORMED: REACH,
   TLS_FAILED:
-    'check that --from and --addr are not swapped, and see docs/mirror-sources.md for the source, and docs/tls.md for the destination',
+    'check that --from and --addr are not swapped, and see docs/reference/mirror-sources.md for the source, and docs/security.md#tls for the destination',
 };
 
 const PATTERNS = { kind: 'list', value: 'PATTERNS' } as const;

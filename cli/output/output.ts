@@ -61,7 +61,7 @@ export type Hints = Readonly<Partial<Record<ErrorCode, string>>>;
 const HINTS: Hints = {
   CONNECTION_FAILED:
     'is a node running there? Start a cluster with `walrus dev`, or give --addr HOST:PORT',
-  TLS_FAILED: 'see docs/tls.md',
+  TLS_FAILED: 'see docs/security.md#tls',
   TOPIC_NOT_FOUND: 'create it with `walrus topic create NAME`, or see `walrus topic list`',
   NOT_ENOUGH_REPLICAS: 'too few nodes are up: see `walrus cluster status`',
   METADATA_UNAVAILABLE:

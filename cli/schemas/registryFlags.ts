@@ -40,7 +40,8 @@ export const REGISTRY_FLAGS = {
 /** The general hints assume that a node has failed. */
 export const REGISTRY_HINTS: Hints = {
   CONNECTION_FAILED: "check --addr, or the registry's URL",
-  TLS_FAILED: 'an outside registry takes --registry-ca-file; for the nodes, see docs/tls.md',
+  TLS_FAILED:
+    'an outside registry takes --registry-ca-file; for the nodes, see docs/security.md#tls',
   SCHEMA_NOT_FOUND: 'see `walrus schema list`',
 };
 

@@ -1,4 +1,4 @@
-# Scales the WalrusCluster `walrus` by its nodes' measured pressure. See "Autoscale" in docs/kubernetes-scaling.md.
+# Scales the WalrusCluster `walrus` by its nodes' measured pressure. See "Autoscale" in docs/kubernetes-runbook.md.
 apiVersion: autoscaling/v2
 kind: HorizontalPodAutoscaler
 metadata:

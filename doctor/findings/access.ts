@@ -69,7 +69,7 @@ const LISTENER_RULES: readonly (Finding & { isBrokenBy(listener: ListenerSetup):
     what: 'would serve anonymous clients',
     why: 'Clients without credentials can connect, and do whatever the ACLs allow the user anonymous',
     command:
-      'walrus node --client-authentication required ...   # for other listeners and Kubernetes: docs/listeners.md',
+      'walrus node --client-authentication required ...   # for other listeners and Kubernetes: docs/security.md#listeners',
   },
   {
     isBrokenBy: ({ mappingRules }) => mappingRules === '',
@@ -77,7 +77,7 @@ const LISTENER_RULES: readonly (Finding & { isBrokenBy(listener: ListenerSetup):
     what: 'would name certificates without mapping rules',
     why: 'Certificates with the same common name are one user, and those with none or several are anonymous',
     command:
-      'walrus node --tls-principal-mapping-rules CN ...   # keeps the user names; DEFAULT uses the subject: docs/tls.md',
+      'walrus node --tls-principal-mapping-rules CN ...   # keeps the user names; DEFAULT uses the subject: docs/authentication.md#principal-mapping-rules',
   },
   {
     isBrokenBy: ({ name, tls, allowsPlaintextCredentials }) =>

@@ -131,7 +131,7 @@ function incomplete({ incompletePartitions: count }: BackupStatus): Finding | nu
   return {
     severity: 'warning',
     what: `The backup may lack the last records of ${counted(count, 'offline partition')}`,
-    why: 'All other partitions are backed up. A restore could tear transactions that involve these',
+    why: 'All other partitions are backed up. A restore could tear transactions that involve these. Start their nodes',
     command: 'walrus cluster status',
   };
 }

@@ -11,7 +11,7 @@ export const certificatesAmbiguous: Check = (facts) =>
       severity: 'warning',
       what: `${nodes} would give one certificate different user names on ${places}`,
       why: 'Both trust its CA, so its holder can avoid a deny ACL on the other port, or become another user there, even a super user. Give them separate CAs, or the same mapping rules and prefix',
-      command: `walrus node --client-listener-settings ${listener}.tlsClientCaFile=FILE ...   # on Kubernetes, the listener's clientCaSecretName: docs/listeners.md`,
+      command: `walrus node --client-listener-settings ${listener}.tlsClientCaFile=FILE ...   # on Kubernetes, the listener's clientCaSecretName: docs/security.md#listeners`,
     }),
   );
 
@@ -22,7 +22,7 @@ export const userNamesShared: Check = (facts) =>
       severity: 'warning',
       what: `${nodes} would let different CAs name the same users on ${places}`,
       why: "Each CA can issue a certificate for the other's users, including super users. A prefix separates them, and ACLs then need the new names",
-      command: `walrus node --client-listener-settings ${listener}.tlsClientUserPrefix=NAME: ...   # on Kubernetes, the listener's principalMappingRules: docs/listeners.md`,
+      command: `walrus node --client-listener-settings ${listener}.tlsClientUserPrefix=NAME: ...   # on Kubernetes, the listener's principalMappingRules: docs/security.md#listeners`,
     }),
   );
 

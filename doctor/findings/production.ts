@@ -38,7 +38,7 @@ const SETUP_RULES: readonly (Finding & { isBrokenBy(setup: NodeSetup): boolean }
     what: 'would serve any request of any client',
     why: 'ACLs are not enforced, so anyone who reaches a port can read and delete topics',
     command:
-      'walrus node --access-control log ...   # then add users and ACLs, and use on: docs/acls.md',
+      'walrus node --access-control log ...   # then add users and ACLs, and use on: docs/security.md#secure-a-running-cluster',
   },
   {
     isBrokenBy: ({ access, accessControl }) =>
@@ -62,7 +62,7 @@ const SETUP_RULES: readonly (Finding & { isBrokenBy(setup: NodeSetup): boolean }
     severity: 'warning' as const,
     what: `would accept plaintext on the ${port} port`,
     why,
-    command: `walrus node --${port}-tls required ...   # on Kubernetes, spec.security.tls; docs/tls.md has the steps`,
+    command: `walrus node --${port}-tls required ...   # on Kubernetes, spec.security.tls; docs/security.md#secure-a-running-cluster has the steps`,
   })),
   {
     isBrokenBy: ({ autoCreateTopics }) => autoCreateTopics,
@@ -118,7 +118,7 @@ const domainsFew: Check = ({ failureDomains, nodes }) => {
       severity: 'notice',
       what: 'All nodes are in one zone, or name none',
       why: 'Replicas are spread only over the zones that the nodes name',
-      command: 'walrus node --zone NAME ...   # docs/placement.md',
+      command: 'walrus node --zone NAME ...   # docs/administration.md#rack-awareness',
     }),
   ];
 };

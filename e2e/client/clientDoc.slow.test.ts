@@ -1,5 +1,5 @@
 /**
- * Runs each example of docs/client.md as it stands there against a real node, and compares what it
+ * Runs each example of docs/client.md and its reference against a real node, and compares what it
  * prints.
  */
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
@@ -21,9 +21,15 @@ interface Example {
   readonly output: string;
 }
 
+function clientPages(): string {
+  return ['client.md', 'reference/client-api.md']
+    .map((page) => fs.readFileSync(path.join(ROOT, 'docs', page), 'utf8'))
+    .join('');
+}
+
 /** Each block of TypeScript with the block of output behind it. */
 function examples(): Example[] {
-  const text = fs.readFileSync(path.join(ROOT, 'docs', 'client.md'), 'utf8');
+  const text = clientPages();
   const pairs = text.matchAll(/```ts\n([^]*?)```\n+It prints:\n+```\n([^]*?)```/g);
   return [...pairs].map(([, source = '', output = '']) => ({ source, output }));
 }
@@ -41,7 +47,7 @@ afterAll(async () => {
 }, TEST_MS_MAX);
 
 test('every block of TypeScript has its output', () => {
-  const text = fs.readFileSync(path.join(ROOT, 'docs', 'client.md'), 'utf8');
+  const text = clientPages();
   expect(examples().length).toBe(text.split('```ts').length - 1);
 });
 
@@ -84,9 +90,10 @@ test(
   TEST_MS_MAX,
 );
 
-test('the metrics that docs/health.md names are there', async () => {
-  const text = fs.readFileSync(path.join(ROOT, 'docs', 'health.md'), 'utf8');
-  const named = [...text.matchAll(/`(walrus_\w+)`/g)].map(([, name = '']) => name);
+test('the metrics that docs/monitoring.md names are there', async () => {
+  const text = fs.readFileSync(path.join(ROOT, 'docs', 'monitoring.md'), 'utf8');
+  // `walrus_cluster` is a label.
+  const named = text.match(/(?<=`)walrus_(?!cluster`)\w+(?=`)/g) ?? [];
   const metrics = await (await fetch(`http://${cluster.node(1).httpAddress}/metrics`)).text();
   expect(named.length).toBeGreaterThan(3);
   expect(named.filter((name) => !metrics.includes(`# TYPE ${name} `))).toEqual([]);

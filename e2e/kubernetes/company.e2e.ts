@@ -1,4 +1,6 @@
-/** A cluster under a company's policies (docs/kubernetes-policies.md), through an upgrade. */
+/**
+ * A cluster under a company's policies (docs/kubernetes.md#cluster-policies), through an upgrade.
+ */
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { makeCertificate } from '../../base/testing/certificates.ts';
 import { logWith } from '../launcher/logs.ts';

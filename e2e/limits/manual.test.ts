@@ -35,13 +35,13 @@ test('the limits on single values are among those bounds', () => {
   expect(limits.filter((limit) => !allBounds.includes(`| ${limit} |`))).toEqual([]);
 });
 
-test('the manual has the maximum, effect and remedy that doctor reports', () => {
+test('the manual has the maximum and the effect that doctor reports', () => {
   const metadata = new MutableMetadata();
   metadata.featureLevel = FEATURE_LEVEL_MAX;
   for (const [name, { max }] of Object.entries(limitUsageOf(metadata))) {
-    const { unit, effect, remedy } = LIMITS[name as LimitName];
+    const { unit, effect } = LIMITS[name as LimitName];
     expect(manual).toContain(
-      `| \`${name}\` | ${max.toLocaleString('en-US')} ${unit} | ${effect} | ${remedy} |`,
+      `| \`${name}\` | ${max.toLocaleString('en-US')} ${unit} | ${effect} |`,
     );
   }
 });

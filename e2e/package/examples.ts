@@ -5,7 +5,7 @@ import path from 'node:path';
 import type { User } from '../../scripts/tools/installedCli.ts';
 
 const ROOT = path.resolve(import.meta.dirname, '..', '..');
-const MANUALS = ['client', 'embedded'];
+const MANUALS = { client: ['client.md', 'reference/client-api.md'], embedded: ['embedded.md'] };
 const ADDRESS = '127.0.0.1:9091';
 
 interface Example {
@@ -16,8 +16,8 @@ interface Example {
 }
 
 /** Each block of TypeScript with the block of output behind it. */
-const EXAMPLES: readonly Example[] = MANUALS.flatMap((manual) => {
-  const text = fs.readFileSync(path.join(ROOT, 'docs', `${manual}.md`), 'utf8');
+const EXAMPLES: readonly Example[] = Object.entries(MANUALS).flatMap(([manual, pages]) => {
+  const text = pages.map((page) => fs.readFileSync(path.join(ROOT, 'docs', page), 'utf8')).join('');
   const pairs = text.matchAll(/```ts\n([^]*?)```\n+It prints:\n+```\n([^]*?)```/g);
   return [...pairs].map(([, source = '', output = ''], index) => {
     return { manual, name: `${manual}-${index + 1}`, source, output };

@@ -33,10 +33,9 @@ const blocks = (language: string) =>
 
 /** Only addresses and certificates differ. */
 function manual(): string {
-  const signOn = fs.readFileSync('docs/single-sign-on.md', 'utf8');
+  const signOn = fs.readFileSync('docs/authentication.md', 'utf8');
   return signOn
     .slice(signOn.indexOf('\n## Identity providers\n'))
-    .concat(fs.readFileSync('docs/ingress.md', 'utf8'))
     .replaceAll('url=https://sso.example.com', `caFile=${directory}/ca.crt;url=${sso()}`)
     .replaceAll('https://tools.example.com', tools())
     .replaceAll('tools.example.com', 'tools.localhost')

@@ -1,4 +1,4 @@
-/** Runs the OpenSSL recipes of docs/tls.md, and shows their certificates to a real node. */
+/** Runs the OpenSSL recipes of the manual, and shows their certificates to a real node. */
 import { afterEach, expect, test } from '@jest/globals';
 import { execFileSync, spawnSync } from 'node:child_process';
 import { X509Certificate } from 'node:crypto';
@@ -36,7 +36,9 @@ afterEach(async () => {
     const at = (name: string): string => path.join(cwd, name);
     const run = (script: string): unknown =>
       execFileSync('sh', ['-ec', script], { cwd, stdio: 'pipe' });
-    const manual = fs.readFileSync('docs/tls.md', 'utf8');
+    const manual = ['docs/security.md', 'docs/authentication.md']
+      .map((page) => fs.readFileSync(page, 'utf8'))
+      .join('');
     for (const [recipe] of manual.matchAll(/(?<=```sh\n)openssl req[^`]*/g)) run(recipe);
     for (const name of ['tls.crt', 'alice.crt']) {
       expect(new X509Certificate(fs.readFileSync(at(name))).ca).toBe(false);

@@ -75,7 +75,7 @@ monitoring:
     namespace: ''
 
 roles:
-  # Create the roles NAME-team and NAME-viewer, for you to bind: see docs/kubernetes-teams.md. They are ClusterRoles, or with
+  # Create the roles NAME-team and NAME-viewer, for you to bind: see docs/kubernetes-topics-users.md#teams. They are ClusterRoles, or with
   # operator.watchNamespace, Roles in the operator's namespaces.
   enabled: true
   # Add NAME-team to Kubernetes' roles admin and edit, and NAME-viewer also to view. Not with operator.watchNamespace.

@@ -20,7 +20,7 @@ Flags of \`walrus node\` override the environment, which overrides the configura
 
 A size has the unit KiB, MiB or GiB, and a time ms, s, m, h or d. The default units are bytes and milliseconds. For a list, separate the items by commas, or repeat the setting.
 
-Unknown, out-of-range or conflicting settings prevent startup and are reported together (\`INVALID_CONFIG\`). So do [security settings that would have no effect](../security.md#settings-that-protect-nothing).
+Unknown, out-of-range or conflicting settings prevent startup and are reported together (\`INVALID_CONFIG\`). So do [security settings that would have no effect](../security.md#an-open-node).
 
 Retention is a [topic setting](#topic-settings). This file is generated from \`node/config/settings/\` and \`base/configs/storedConfigs.ts\`.
 `;
@@ -50,7 +50,7 @@ walrus topic describe orders
 - **\`--max-record-bytes\`** may exceed [\`maxFrameBytes\`](#maxframebytes), but text and binary requests must fit into
   [\`maxConnectionInFlightBytes\`](#maxconnectioninflightbytes). The library's producer reads the limit when it is created. There, an oversized record fails alone. From a Kafka client, it fails its whole batch.
 - **\`--config NAME=VALUE\`** sets any [Kafka topic config](kafka-topic-configs.md).
-- **New partitions** are picked up by [running clients](../client.md#partitions-and-order) within seconds.
+- **New partitions** are picked up by [running clients](../client.md#producing) within seconds.
 - **During an [upgrade](../upgrading.md)**, new configs fail with \`FEATURE_UNAVAILABLE\` until it is finalized.
 
 \`client.admin\` takes the same settings in milliseconds and bytes: \`createTopic\`, \`alterTopic\`, \`alterDefaultConfigs\`, \`describeTopic\`.

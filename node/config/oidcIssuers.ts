@@ -1,4 +1,4 @@
-/** The setting that lists OIDC issuers (docs/single-sign-on.md). */
+/** The setting that lists OIDC issuers (docs/authentication.md#single-sign-on). */
 import type { SignInIssuer } from '../../protocol/http/access.ts';
 import { itemsOf } from './kinds.ts';
 import type { Setting } from './kinds.ts';

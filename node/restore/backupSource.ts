@@ -210,7 +210,10 @@ async function historyOf(
 }
 
 function tooEarly(source: RestoreSource, oldest: Stamp): WalrusError {
-  return cannotRestore(source, `its oldest backup is from ${timeText(oldest.atMs)}`);
+  return cannotRestore(
+    source,
+    `its oldest backup is from ${timeText(oldest.atMs)}; set restoreTime to that or later`,
+  );
 }
 
 function noSuchName(source: RestoreSource, name: string): WalrusError {

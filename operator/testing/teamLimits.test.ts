@@ -218,7 +218,8 @@ test('a user that is declared again names what its pause has left behind', async
 });
 
 test("the teams' guide works on the README's cluster", async () => {
-  const guide = fs.readFileSync('docs/kubernetes-teams.md', 'utf8');
+  const page = fs.readFileSync('docs/kubernetes-topics-users.md', 'utf8');
+  const [, guide = ''] = page.split('\n## Teams\n');
   const { spec } = parse(/ -p '\n([^']+)'/.exec(guide)![1]!) as {
     spec: { security: { tls: object }; grants: Grant[] };
   };

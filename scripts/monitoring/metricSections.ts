@@ -21,7 +21,7 @@ export const METRIC_SECTIONS: readonly MetricSection[] = [
     title: 'Topics',
     names: /^walrus_topic_/,
     introduction:
-      'Sum the counters over nodes. `topicMetricsMax` [limits the number of series](../monitoring.md#topics), and 0 disables them.',
+      'Sum the counters over nodes. `topicMetricsMax` limits the number of series, by summing the rest as `(other topics)`, and 0 disables them.',
   },
   {
     title: 'Consumer groups and queues',
@@ -42,12 +42,12 @@ export const METRIC_SECTIONS: readonly MetricSection[] = [
     title: 'Mirrors',
     names: /^walrus_mirror_/,
     introduction:
-      'Mirror workers have no metrics endpoint. They report to the destination cluster, which exports these [by mirror name](../monitoring.md#mirrors).',
+      'Mirror workers have no metrics endpoint. They report to the destination cluster, which exports these for up to 32 mirror names.',
   },
   {
     title: 'TLS',
     names: /^walrus_tls_/,
-    introduction: 'Only nodes with [TLS](../tls.md) report these.',
+    introduction: 'Only nodes with [TLS](../security.md#tls) report these.',
   },
   {
     title: 'Operator',
@@ -80,10 +80,10 @@ export const METRIC_NOTES: Readonly<Record<string, string>> = {
   walrus_cluster_segments_offline: CENSUS,
   walrus_cluster_segments_under_replicated: CENSUS,
   walrus_background_window_bytes:
-    '`direction` is `fetched` or `served`. See [background work](../balancing.md#background-work).',
+    '`direction` is `fetched` or `served`. See [background work](../administration.md#background-work).',
   walrus_compaction_bytes_total: '`direction` is `read` or `written`.',
   walrus_connections: '`protocol` is `text`, `binary`, `kafka`, `http` or `peer`.',
-  walrus_dropped_batches_total: '`walrus doctor` [names their clients](../kafka-clients.md#acks0).',
+  walrus_dropped_batches_total: '`walrus doctor` [names their clients](../kafka.md#acks0).',
   walrus_errors_total: 'See the [error codes](errors.md).',
   walrus_event_loop_saturated: 'See the [causes](../monitoring.md#is-a-nodes-core-the-limit).',
   walrus_group_lag_seconds: 'Absent if its timestamp is unknown or in the future.',
@@ -120,5 +120,5 @@ export const METRIC_NOTES: Readonly<Record<string, string>> = {
   walrus_topic_out_records_total: 'Excludes replication.',
   walrus_topic_produce_errors_total: FAILURES,
   walrus_topic_size_bytes: 'Includes open segments.',
-  walrus_user_slowed_seconds_total: 'See [quotas](../quotas.md).',
+  walrus_user_slowed_seconds_total: 'See [quotas](../acls.md#quotas).',
 };

@@ -7,7 +7,7 @@ import type { RegisteredMetric } from './registeredMetrics.ts';
 const LEADER_ONLY = ', reported by the metadata leader only';
 const INTRODUCTION = `# Metrics reference
 
-Generated from the code by \`npm run monitoring\`. [Monitoring](../monitoring.md) sets up Prometheus, and [Health checks](../health.md#key-metrics) says what to watch.
+Generated from the code by \`npm run monitoring\`. [Monitoring](../monitoring.md) sets up Prometheus, and [Health checks](../monitoring.md#key-metrics) says what to watch.
 
 Nodes serve \`/metrics\` on their HTTP port (9191), and the operator on port 8080. A histogram has the series \`NAME_bucket\`, \`NAME_sum\` and \`NAME_count\`.
 *Leader only* marks a value for the whole cluster that only the metadata leader reports.

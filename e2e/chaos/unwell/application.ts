@@ -24,7 +24,7 @@ export const TOPIC_FLOWS: readonly string[] = ['records', 'transactions'];
 export interface ClientKind {
   readonly name: string;
   readonly command: readonly string[];
-  /** What docs/health.md recommends against a silent host. */
+  /** What docs/monitoring.md#a-silent-host recommends against a silent host. */
   readonly timeouts: readonly string[];
 }
 

@@ -64,7 +64,7 @@ export function applicationsOf({ java, python, node }: Required<Installed>): App
     {
       ...program('kafkajs', [process.execPath, file('kafkajs.mjs'), node]),
       // It loses records when it retries a send to several partitions, on Kafka too
-      // (docs/kafka-clients.md#kafkajs).
+      // (docs/kafka.md#kafkajs).
       restartArguments: [String(PARTITIONS)],
       rejoinsOnDisconnect: true,
     },

@@ -20,7 +20,9 @@ const OAUTH = `${PACKAGE}.oauthbearer.OAuthBearerLoginModule required`;
 const SESSION_MS = 15_000;
 const TOKEN_SECONDS = 3600;
 
-/** What docs/mirror-sources.md says that a worker needs, and a quota that throttles it. */
+/**
+ * What docs/reference/mirror-sources.md says that a worker needs, and a quota that throttles it.
+ */
 export const GRANTS = [
   `user mirror SCRAM-SHA-256 ${PASSWORD}`,
   `user mirror SCRAM-SHA-512 ${PASSWORD}`,

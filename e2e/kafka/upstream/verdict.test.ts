@@ -87,7 +87,7 @@ test.each(Object.keys(UPSTREAM_MINUTES))('the manual has the counts of %s', (sui
     ...KINDS.map((kind) => byKind.get(kind)?.length ?? 0),
     leftOut.length,
   ];
-  const rows = fs.readFileSync('docs/kafka.md', 'utf8').split('\n');
+  const rows = fs.readFileSync('docs/reference/kafka-clients.md', 'utf8').split('\n');
   expect(rows.find((row) => row.startsWith(`| \`${suite}\` |`))).toContain(
     `| ${counts.join(' | ')} |`,
   );

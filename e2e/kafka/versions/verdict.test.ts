@@ -6,7 +6,7 @@ import { RUNNABLE_SIDES, SIDES, formatSymptoms, readResults } from './results.ts
 import type { Symptoms } from './results.ts';
 import { findRegressions } from './verdict.ts';
 
-const MANUAL = 'docs/kafka-clients.md';
+const MANUAL = 'docs/reference/kafka-clients.md';
 
 test.each<[string, Symptoms, Record<string, Symptoms>, number]>([
   ['the same symptom', { restart: ['stalled'] }, { 'sarama-2': { restart: ['stalled'] } }, 0],

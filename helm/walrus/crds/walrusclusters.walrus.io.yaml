@@ -979,7 +979,7 @@ spec:
                       maxItems: 32
                       x-kubernetes-list-type: atomic
                       description: IP addresses or CIDR ranges of proxies whose `X-Forwarded-Proto` and `X-Forwarded-For` headers are trusted,
-                        such as an Ingress that terminates TLS (docs/ingress.md).
+                        such as an Ingress that terminates TLS (docs/authentication.md#behind-a-proxy).
                       items:
                         type: string
                         maxLength: 43
@@ -1099,7 +1099,8 @@ spec:
                         - rule: self.matches(r'^[^$]*$')
                           message: must be a text without $
                       description: 'Moves partitions between nodes by their `load`, only by their `count`, or not at all: `"off"`, which needs
-                        its quotes in YAML (docs/balancing.md). Use the same value on all nodes.'
+                        its quotes in YAML (docs/administration.md#partition-reassignment). Use the same value on all
+                        nodes.'
                     redirectKafkaClients:
                       type: boolean
                       description: Sends Kafka clients to the new leader of a partition that has moved. If off, the former leader forwards
@@ -1877,8 +1878,8 @@ spec:
                     - rule: self.all(a, self.all(b, a.__namespace__ == b.__namespace__ || a.prefixes.all(p, b.prefixes.all(q,
                         !p.startsWith(q)))))
                       message: "the prefixes of two namespaces must not overlap: use readTopics to share a team's topics"
-                  description: "Other namespaces that may declare WalrusTopics and WalrusUsers: see docs/kubernetes-teams.md. Default:
-                    none."
+                  description: "Other namespaces that may declare WalrusTopics and WalrusUsers: see docs/kubernetes-topics-users.md#teams.
+                    Default: none."
                   items:
                     type: object
                     required:

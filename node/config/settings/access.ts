@@ -66,7 +66,7 @@ export const ACCESS = {
     values: ['optional', 'required'],
     description:
       'required: clients of every protocol must authenticate, and the admin API needs its token. ' +
-      'optional: clients without credentials are the user `anonymous` (docs/listeners.md).',
+      'optional: clients without credentials are the user `anonymous` (docs/authentication.md).',
   }),
   clientMechanisms: CLIENT_MECHANISMS,
   clientPlaintextCredentials: toggle({
@@ -78,7 +78,7 @@ export const ACCESS = {
   superUsers: SUPER_USERS,
   oidcIssuers: oidcIssuers(
     'OIDC issuers whose tokens authenticate clients, as the user NAME:SUBJECT ' +
-      '(docs/single-sign-on.md).',
+      '(docs/authentication.md#single-sign-on).',
   ),
   adminTokenFile: text({
     default: '',

@@ -32,7 +32,7 @@ export const CLUSTER = {
     values: ['load', 'count', 'off'],
     description:
       'Moves partitions between nodes by their `load`, only by their `count`, or not at all: ' +
-      '`"off"`, which needs its quotes in YAML (docs/balancing.md). Use the same value on all nodes.',
+      '`"off"`, which needs its quotes in YAML (docs/administration.md#partition-reassignment). Use the same value on all nodes.',
   }),
   redirectKafkaClients: toggle({
     default: true,

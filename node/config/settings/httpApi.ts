@@ -18,7 +18,7 @@ export const HTTP_API = {
     default: [],
     description:
       'IP addresses or CIDR ranges of proxies whose `X-Forwarded-Proto` and `X-Forwarded-For` ' +
-      'headers are trusted, such as an Ingress that terminates TLS (docs/ingress.md).',
+      'headers are trusted, such as an Ingress that terminates TLS (docs/authentication.md#behind-a-proxy).',
   }),
   httpBasePath: text({
     default: '',

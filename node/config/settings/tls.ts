@@ -1,4 +1,4 @@
-/** The settings for TLS (docs/tls.md). */
+/** The settings for TLS (docs/security.md#tls). */
 import { parseMappingRules } from '../../../base/certificates/mappingRules.ts';
 import { isWalrusError } from '../../../base/errors.ts';
 import { OPTIONAL_FILE, choice, names, text } from '../kinds.ts';
@@ -9,7 +9,7 @@ const MAPPING_RULES: Setting<string> = {
   range: 'rules such as DEFAULT, URI or RULE:PATTERN/REPLACEMENT/, separated by commas, or empty',
   description:
     'How client certificates name users, like `ssl.principal.mapping.rules` in Kafka. ' +
-    'A certificate that matches no rule is rejected. Empty: by the common name (docs/tls.md).',
+    'A certificate that matches no rule is rejected. Empty: by the common name (docs/authentication.md).',
   isList: false,
   parse([text = '']) {
     try {

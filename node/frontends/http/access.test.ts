@@ -474,8 +474,8 @@ test.each<[Record<string, string>, boolean]>([
   );
 });
 
-test('docs/http-api.md lists every route', () => {
-  const file = 'docs/http-api.md';
+test('docs/reference/http-routes.md lists every route', () => {
+  const file = 'docs/reference/http-routes.md';
   const rows = ROUTES.map(
     ({ method, path, summary }) => `| \`${method} ${path}\` | ${summary} |\n`,
   ).join('');

@@ -125,7 +125,7 @@ test('after a restart, one rollover returns a busy partition to its advertised l
   expect(segment()).toMatchObject({ segmentId: nextId, leader: { nodeId: machine.nodeId } });
 });
 
-test('sequential round trips between nodes are as docs/reference/benchmarks.md says', async () => {
+test('each request takes a fixed number of sequential round trips between nodes', async () => {
   await start(3);
   await leadersUnder(produce);
   const last = await produce();

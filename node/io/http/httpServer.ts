@@ -25,7 +25,7 @@ export interface HealthSource {
   live(): Check;
   /**
    * True when this node serves what it can. Problems of the whole cluster do not count
-   * (docs/health.md).
+   * (docs/monitoring.md#health-checks).
    */
   ready(): Check;
 }

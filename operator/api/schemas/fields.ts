@@ -221,7 +221,7 @@ export function clusterReference(what: string): {
   clusterNamespace: TOptional<TUnsafe<string>>;
 } {
   const where =
-    "The namespace of the WalrusCluster, whose spec.grants must name this one: see docs/kubernetes-teams.md. Default: the object's own.";
+    "The namespace of the WalrusCluster, whose spec.grants must name this one: see docs/kubernetes-topics-users.md#teams. Default: the object's own.";
   return {
     cluster: described(`The WalrusCluster of the ${what}.`, clusterName()),
     clusterNamespace: Type.Optional(described(where, namespaceName())),

@@ -1,4 +1,4 @@
-/** What a WalrusCluster lets other namespaces declare (docs/kubernetes-teams.md). */
+/** What a WalrusCluster lets other namespaces declare (docs/kubernetes-topics-users.md#teams). */
 import { Type } from '@sinclair/typebox';
 import type { Static } from '@sinclair/typebox';
 import { STORAGE_QUOTA_BYTES } from '../../../base/cluster/storageQuotas.ts';

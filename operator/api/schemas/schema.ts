@@ -339,7 +339,7 @@ export const spec = object(
     ),
     grants: Type.Optional(
       described(
-        'Other namespaces that may declare WalrusTopics and WalrusUsers: see docs/kubernetes-teams.md. Default: none.',
+        'Other namespaces that may declare WalrusTopics and WalrusUsers: see docs/kubernetes-topics-users.md#teams. Default: none.',
         grants,
       ),
     ),

@@ -6,7 +6,8 @@ const [modules, role, servers, ...rest] = process.argv.slice(2);
 const { Kafka } = createRequire(`${modules}/`)('kafkajs');
 const kafka = new Kafka({
   brokers: servers.split(','),
-  // As docs/kafka-clients.md advises: it may ask a node that has left for its coordinator.
+  // As docs/reference/kafka-clients.md advises: it may ask a node that has left for its
+  // coordinator.
   ...(role === 'produce' && rest[1] === 'transactional' && { retry: { retries: 20 } }),
   logCreator: () => (entry) => console.error(JSON.stringify(entry)),
 });

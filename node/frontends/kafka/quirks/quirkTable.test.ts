@@ -3,13 +3,13 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { expect, test } from '@jest/globals';
 import { QUIRK_ROWS } from './quirkTable.ts';
 
-const FILE = 'docs/kafka-clients.md';
+const FILE = 'docs/reference/kafka-clients.md';
 
 function linkTo(report: string | undefined): string {
   return report === undefined ? '' : `[#${report.split('/').at(-1) ?? ''}](${report})`;
 }
 
-test('docs/kafka-clients.md lists every quirk', () => {
+test('docs/reference/kafka-clients.md lists every quirk', () => {
   const rows = QUIRK_ROWS.map(([, { libraries, versions, behavior, handling, report }]) => {
     const cells = [libraries.join(', '), versions, behavior, handling, linkTo(report)];
     return `| ${cells.join(' | ')} |\n`;

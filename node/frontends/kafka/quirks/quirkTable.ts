@@ -1,7 +1,8 @@
 /**
- * Everything that a node does only for certain client libraries. The list in docs/kafka-clients.md
- * is generated from this table. A library without a row gets no special treatment: in particular,
- * its producers are never redirected, because some lose records then (ADR 0450).
+ * Everything that a node does only for certain client libraries. The list in
+ * docs/reference/kafka-clients.md is generated from this table. A library without a row gets no
+ * special treatment: in particular, its producers are never redirected, because some lose records
+ * then (ADR 0450).
  */
 import type { ClientLibrary } from './clientLibrary.ts';
 
@@ -23,14 +24,15 @@ const QUIRKS = {
     libraries: ['Java', 'kafka-python'],
     versions: 'all',
     behavior: "A commit can overtake the transaction's last records",
-    handling: 'Makes it [repeat each commit](transactions.md#commits-in-java)',
+    handling: 'Makes it [repeat each commit](../transactions.md#commits-in-java)',
   },
   followsRejection: {
     // franz-go can use sequence numbers without retrying, and would then fail the batch.
     libraries: ['Java', 'Kafka Streams', 'librdkafka'],
     versions: 'all',
     behavior: 'Retries a rejected batch with sequence numbers safely',
-    handling: 'Rejects a batch after a move, to [redirect](adr/0450-clients-follow-a-move.md) it',
+    handling:
+      'Rejects a batch after a move, to [redirect](../adr/0450-clients-follow-a-move.md) it',
   },
   followsAnnouncement: {
     // The field is tagged, and @platformatic/kafka 1.x cannot skip such fields.
@@ -49,14 +51,14 @@ const QUIRKS = {
     libraries: ['librdkafka'],
     versions: '2.10 and later',
     behavior: 'Can deadlock if a leader dies while it validates an offset there',
-    handling: 'Hides the [epoch](adr/0480-one-epoch-has-one-leader.md) of an unreachable leader',
+    handling: 'Hides the [epoch](../adr/0480-one-epoch-has-one-leader.md) of an unreachable leader',
     report: 'https://github.com/confluentinc/librdkafka/issues/5476',
   },
   losesUnansweredBatches: {
     libraries: ['kafkajs'],
     versions: '2.2.4',
     behavior: 'A retry skips nodes that have responded to the same `send()`',
-    handling: 'Stores batches that [cross the close](adr/0481-a-stop-gives-notice.md) at a stop',
+    handling: 'Stores batches that [cross the close](../adr/0481-a-stop-gives-notice.md) at a stop',
     report: 'https://github.com/tulios/kafkajs/pull/1798',
   },
 } as const satisfies Record<string, QuirkRow>;
