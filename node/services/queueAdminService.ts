@@ -37,12 +37,12 @@ import type { Principal } from '../security/principal.ts';
 import { hasGroup } from '../state/groupQueries.ts';
 import { rangeWith } from '../state/pendingRanges.ts';
 import { topicConfigsOf } from '../state/queries.ts';
-import { MODE_CONFIG } from '../state/queueModes.ts';
+import { MODE_CONFIG, queueModeOf } from '../state/queueModes.ts';
 import { type ShareProgress, countRedrivable } from '../state/shares.ts';
 import { retryConflicts } from './admin/retryConflicts.ts';
 import { type Chosen, U32_MAX, chooseFailed, listFailed } from './jobs/failedList.ts';
 import { listJobs } from './jobs/jobList.ts';
-import { grantHolds } from './queueHolds.ts';
+import { checkMaySchedule, checkMayStart, grantHolds } from './queueHolds.ts';
 import { Service } from './service.ts';
 
 const DEAD_LETTER_TOPIC = 'errors.deadletterqueue.topic.name';
@@ -263,6 +263,7 @@ export class QueueAdminService extends Service {
       checkModeConfigs(
         (name) => (values.has(name) ? values : own).get(name) ?? GROUP_CONFIGS[name].default,
       );
+      this.#checkNewMode(principal, group, values.get(MODE_CONFIG));
       const changes = [...values].map(([name, value]) => ({ name, value }));
       changes.push(...this.#checkDeadLetters(principal, group, values), ...(merge?.notes ?? []));
       const isChanged = changes.some(({ name, value }) => (own.get(name) ?? null) !== value);
@@ -270,10 +271,21 @@ export class QueueAdminService extends Service {
     };
     await (isOnlyChecked ? alter() : audited(() => retryConflicts(alter)));
     if (wanted.has(MODE_CONFIG) && !isOnlyChecked) {
-      for (const topic of new Set(router.metadata.shares.ofGroup(group).map((each) => each.topic)))
+      for (const topic of this.#topicsOf(group))
         await grantHolds(this.backend, this.guard, principal, { group, topic });
     }
     return { conflicts };
+  }
+
+  #checkNewMode(principal: Principal, group: string, mode: string | null | undefined): void {
+    const { metadata } = this.backend.router;
+    if (mode !== 'scheduled' || queueModeOf(metadata, group) === mode) return;
+    for (const topic of this.#topicsOf(group))
+      checkMaySchedule(metadata, this.guard, principal, { group, topic });
+  }
+
+  #topicsOf(group: string): Set<string> {
+    return new Set(this.backend.router.metadata.shares.ofGroup(group).map(({ topic }) => topic));
   }
 
   /** @returns the change of the user for whom the letters are written, if any. */
@@ -345,6 +357,7 @@ export class QueueAdminService extends Service {
     await shareAdmin.checkEmpty(group);
     return async (request) => {
       this.guard.authorize(principal, 'ResetQueue', [onTopic('Read', request.topic)]);
+      await checkMayStart(this.backend, this.guard, principal, { ...request, group });
       await audited(() => shareAdmin.reset({ ...request, group }, 'kafka'));
       await grantHolds(this.backend, this.guard, principal, { ...request, group });
     };
@@ -358,6 +371,7 @@ export class QueueAdminService extends Service {
       onGroup('Read', request.group),
       onTopic('Read', request.topic),
     );
+    await checkMayStart(this.backend, this.guard, principal, request);
     await audited(() => this.backend.shareAdmin.reset(request, 'walrus'));
     await grantHolds(this.backend, this.guard, principal, request);
   }

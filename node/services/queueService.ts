@@ -27,7 +27,7 @@ import type { Needs } from '../security/authorizer.ts';
 import { onGroup, onTopic } from '../security/guard.ts';
 import type { Principal } from '../security/principal.ts';
 import type { ShareName } from '../state/shares.ts';
-import { grantHolds } from './queueHolds.ts';
+import { checkMayStart, grantHolds } from './queueHolds.ts';
 import { Service } from './service.ts';
 
 /** An acquisition that takes longer is a long poll, which holds no memory. */
@@ -63,6 +63,7 @@ export class QueueService extends Service {
     this.guard.authorize(principal, 'Receive', needs);
     const isValid = this.guard.validity(principal);
     if (request.mayCreate) {
+      await checkMayStart(this.backend, this.guard, principal, request);
       await this.backend.shareAdmin.start(request.group, request.topic, 'walrus');
       await grantHolds(this.backend, this.guard, principal, request);
     }
@@ -203,6 +204,7 @@ export class QueueService extends Service {
     const { router, shareAdmin } = this.backend;
     if (router.metadata.shares.get(name) !== undefined) return null;
     await router.findPartition(name);
+    await checkMayStart(this.backend, this.guard, principal, name);
     await shareAdmin.start(name.group, name.topic, 'kafka');
     if (name.partition === 0) await grantHolds(this.backend, this.guard, principal, name);
     return null;

@@ -2,9 +2,12 @@
 import { afterEach, beforeAll, expect, test } from '@jest/globals';
 import { FEATURES } from '../../../base/cluster/features.ts';
 import { APIS } from '../../../protocol/client/apis.ts';
+import { KAFKA_APIS } from '../../../protocol/kafka/messages/index.ts';
 import { raiseToFloor } from '../../controller/featureLevels.ts';
+import type { SimBinaryClient } from '../../sim/simBinaryClient.ts';
 import { topicConfigsOf } from '../../state/queries.ts';
 import { firstHeldOffset } from '../../state/queueHolds.ts';
+import { MODE_CONFIG } from '../../state/queueModes.ts';
 import { JobCluster } from '../../testing/jobCluster.ts';
 import { SecuredNode } from '../../testing/securedNode.ts';
 import { blockedQueuesOf } from './blockedQueues.ts';
@@ -51,7 +54,8 @@ test("a worker leaves the owner's none, and doctor hears of it", async () => {
   );
 });
 
-test('a user who may only read a topic holds nothing of it', async () => {
+/** A node on which `ann` may only read the topic `orders`, and owns the queue `own`. */
+async function withReader() {
   const node = await new SecuredNode('on').start();
   const allow = { principal: 'ann', pattern: 'literal', effect: 'allow' } as const;
   const add = [
@@ -60,18 +64,59 @@ test('a user who may only read a topic holds nothing of it', async () => {
   ] as const;
   await node.wait(node.admin.alterAcls({ add, remove: [] }));
   const queue = { group: 'own', topic: 'orders' };
-  const start = async (user: string): Promise<void> => {
-    const client = node.binary(user);
-    const changes = [{ name: 'share.delivery.mode', value: 'scheduled' }];
-    await node.wait(client.call(APIS.AlterGroupConfigs, { ...queue, changes }));
-    await node.wait(
-      client.call(APIS.Receive, { ...queue, maxRecords: 0, maxWaitMs: 0, mayCreate: true }),
-    );
+  const call: SimBinaryClient['call'] = (api, request) =>
+    node.wait(node.binary('ann').call(api, request));
+  const receive = { ...queue, maxRecords: 0, maxWaitMs: 0, mayCreate: true };
+  return {
+    node,
+    setMode: (value: string) =>
+      call(APIS.AlterGroupConfigs, { ...queue, changes: [{ name: MODE_CONFIG, value }] }),
+    start: (user = 'ann') => node.wait(node.binary(user).call(APIS.Receive, receive)),
+    reset: () => call(APIS.ResetQueue, { ...queue, starts: [] }),
+    setHolds: (value: string | null) =>
+      node.wait(
+        node.kafka('root').call(KAFKA_APIS.IncrementalAlterConfigs, 1, {
+          resources: [
+            {
+              resourceType: 2,
+              resourceName: 'orders',
+              configs: [{ name: 'queue.holds', configOperation: value === null ? 1 : 0, value }],
+            },
+          ],
+        }),
+      ),
   };
-  await start('ann');
-  expect([holdsOf(node, 'orders'), heldFrom(node, 'orders')]).toEqual([undefined, Infinity]);
+}
+
+const OWNERS_COMMAND = '`walrus topic alter orders --config queue.holds=all`';
+
+test('a user who may only read a topic holds nothing of it, and cannot schedule jobs there', async () => {
+  const { node, setMode, start, reset } = await withReader();
+  await setMode('scheduled');
+  await expect(start()).rejects.toThrow(OWNERS_COMMAND);
+  await expect(reset()).rejects.toThrow(OWNERS_COMMAND);
+  expect([holdsOf(node, 'orders'), node.metadata.shares.has('own')]).toEqual([undefined, false]);
   await start('root');
   expect([holdsOf(node, 'orders'), heldFrom(node, 'orders')]).toEqual(['all', 0]);
+});
+
+test.each([
+  ['all', 0],
+  ['none', Infinity],
+])("a reader's queue becomes scheduled once the owner has set %s", async (holds, held) => {
+  const { node, setMode, start, setHolds } = await withReader();
+  await setMode('ordered');
+  await start();
+  await expect(setMode('scheduled')).rejects.toThrow(OWNERS_COMMAND);
+  await setHolds('partitions');
+  await expect(setMode('scheduled')).rejects.toThrow(OWNERS_COMMAND);
+  await setHolds(holds);
+  await setMode('scheduled');
+  expect(heldFrom(node, 'orders')).toBe(held);
+  // Its workers must still restart.
+  await setHolds(null);
+  await setMode('scheduled');
+  await start();
 });
 
 test('the upgrade keeps what queues held, and what was replaced before it stays replaced', async () => {
