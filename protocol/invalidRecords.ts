@@ -4,6 +4,10 @@
  * `details.otherInvalidRecords` those that break another.
  */
 import { WalrusError } from '../base/errors.ts';
+import { FRAME_LIMIT_BYTES_MAX } from '../base/net/frameLimit.ts';
+import { KIB } from '../base/units.ts';
+import { RecordBatchBuilder, isTimestampMs } from './recordBatchBuilder.ts';
+import { RecordIterator } from './recordIterator.ts';
 
 /** An error names no more. A batch that is sent again without them gets the next ones named. */
 export const INVALID_RECORDS_MAX = 10_000;
@@ -34,4 +38,33 @@ export function invalidRecordsOf({ details }: WalrusError): InvalidRecords {
     own: indexesIn(details['invalidRecords']),
     others: indexesIn(details['otherInvalidRecords']),
   };
+}
+
+/** What is left of a batch. */
+interface Remainder {
+  /** Not compressed. */
+  readonly bytes: Uint8Array<ArrayBuffer>;
+  /** From the old index of each record that is left to its new one. */
+  readonly indexes: ReadonlyMap<number, number>;
+}
+
+/** Removes the records that an error is about. @returns null if that is all of them, or none. */
+export function withoutInvalid(batch: Uint8Array, error: WalrusError): Remainder | null {
+  const invalid = new Set(invalidRecordsOf(error).own);
+  if (invalid.size === 0) return null;
+  const builder = new RecordBatchBuilder({ maxBytes: FRAME_LIMIT_BYTES_MAX, initialBytes: KIB });
+  const indexes = new Map<number, number>();
+  const records = new RecordIterator(batch, 0);
+  while (records.next()) {
+    if (invalid.has(records.offsetDelta)) continue;
+    // Kafka's clients can send timestamps that the builder does not take.
+    if (!isTimestampMs(records.timestampMs)) return null;
+    indexes.set(records.offsetDelta, builder.count);
+    const key = records.key();
+    const value = records.value();
+    const headers = records.headers();
+    if (!builder.append({ key, value, headers, timestampMs: records.timestampMs })) return null;
+  }
+  if (builder.isEmpty || builder.count === records.count) return null;
+  return { bytes: builder.finish(), indexes };
 }

@@ -331,7 +331,7 @@ function writeSmall(bytes: Uint8Array, at: number, value: number): number {
   return (at + 2) | 0;
 }
 
-function isTimestampMs(value: number): boolean {
+export function isTimestampMs(value: number): boolean {
   return Number.isSafeInteger(value) && value >= 0 && value <= TIMESTAMP_MS_MAX;
 }
 

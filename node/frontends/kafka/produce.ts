@@ -14,6 +14,7 @@ import {
 } from '../../../protocol/recordBatch.ts';
 import { asWalrusError, type OnProduced, type Produced } from '../../log/append/appender.ts';
 import { isOffline } from '../../log/append/stall.ts';
+import { isQueueRejection } from '../../log/append/topicPolicy.ts';
 import type { TopicWriter } from '../../services/produceService.ts';
 import type { Services } from '../../services/services.ts';
 import { failureOf } from './call.ts';
@@ -154,8 +155,7 @@ function appendToTopic(
     const done: OnProduced = (result) => {
       if (request.acks === 0 && result instanceof WalrusError) noteDroppedBatch(name, result, call);
       if (!(result instanceof WalrusError)) respond(acknowledge(write, result, call));
-      // Closing the connection would also drop the producer's writes to other prefixes.
-      else if (request.acks === 0 && result.code === 'STORAGE_QUOTA_EXCEEDED') respond({ index });
+      else if (request.acks === 0 && sparesConnection(result)) respond({ index });
       else respond(failed(write, result, writer, call));
     };
     try {
@@ -173,6 +173,11 @@ function appendToTopic(
     }
   });
   return { name, partitionResponses };
+}
+
+/** Closing it would also drop the producer's writes to other prefixes, or its ordinary records. */
+function sparesConnection(error: WalrusError): boolean {
+  return error.code === 'STORAGE_QUOTA_EXCEEDED' || isQueueRejection(error);
 }
 
 /** O9. Returns null if the batch is to be appended. */
@@ -267,6 +272,8 @@ function store(
     timeoutMs: Math.max(timeoutMs, acks === -1 ? 0 : TIMEOUT_MS_MIN),
     // Most clients send their own timeout, and retry after it. With `acks=0` they never retry.
     leaderWaitMs: acks !== 0 && timeoutMs > 0 ? Math.max(timeoutMs, LEADER_WAIT_MS_MIN) : undefined,
+    onLeftOut:
+      acks === 0 ? (error: WalrusError) => noteDroppedBatch(topic, error, call) : undefined,
   };
   const hasNoProducerId = batches.length >= BATCH_HEADER_BYTES && producerIdOf(batches, 0) < 0;
   if (hasNoProducerId)

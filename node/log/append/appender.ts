@@ -6,14 +6,15 @@ import { leavesDoubt, toldAtEnd } from '../../../base/scheduling/lastingFailure.
 import { offset } from '../../../base/units.ts';
 import type { ProduceRequest, ProduceResponse } from '../../../protocol/client/produce.ts';
 import type { StoredBatch } from '../../../protocol/peer/forwarding.ts';
-import { BATCH_HEADER_BYTES, producerIdOf } from '../../../protocol/recordBatch.ts';
+import { withoutInvalid } from '../../../protocol/invalidRecords.ts';
+import { BATCH_HEADER_BYTES, producerIdOf, splitBatches } from '../../../protocol/recordBatch.ts';
 import type { RequestedAcks } from './ackPolicy.ts';
 import type { AppendQueues } from './appendQueues.ts';
 import { releasedError } from './stall.ts';
 import type { Append, AppendDone } from './queuedBatch.ts';
 import type { ServerContext } from '../../server/serverContext.ts';
 import type { Router } from '../router.ts';
-import { type Destination, admitBatches, admitMirrored } from './topicPolicy.ts';
+import { type Destination, admitBatches, admitMirrored, isQueueRejection } from './topicPolicy.ts';
 import type { AppendMirroredRequest } from '../../../protocol/client/mirrors.ts';
 import { topicNotFound } from '../router.ts';
 
@@ -27,6 +28,11 @@ const LOOKUP_RETRY_MS = 50;
 export interface ProduceCall
   extends Omit<ProduceRequest, 'acks'>, Pick<Append, 'isKafka' | 'leaderWaitMs'>, Destination {
   readonly acks: RequestedAcks;
+  /**
+   * For a producer that gets no response, and so cannot repeat a batch. The records that a queue
+   * rejects are then reported here, and the others are stored.
+   */
+  readonly onLeftOut?: ((error: WalrusError) => void) | undefined;
 }
 
 export interface Produced extends ProduceResponse {
@@ -97,7 +103,13 @@ export class Appender {
     try {
       admitted = admitBatches(this.#context, request, request.batches, transactionalProducerId);
     } catch (error) {
-      done(asWalrusError(error));
+      const failure = asWalrusError(error);
+      const batches = remainderOf(request, failure);
+      if (batches === undefined) done(failure);
+      else {
+        request.onLeftOut?.(failure);
+        this.#admit({ ...request, batches }, transactionalProducerId, done);
+      }
       return;
     }
     this.#queues.recompression.conform(request, admitted, (batches) => {
@@ -170,6 +182,17 @@ export class Appender {
       this.#queues.append(request, { batch, acks, timeoutMs, leaderWaitMs, isKafka, done });
     });
   }
+}
+
+/** Returns a batch without the records that a queue rejects, if its producer is to get that. */
+function remainderOf(
+  { batches, onLeftOut }: ProduceCall,
+  error: WalrusError,
+): Uint8Array | undefined {
+  if (onLeftOut === undefined || !isQueueRejection(error)) return undefined;
+  // Sequence numbers must have no gaps.
+  if (producerIdOf(batches, 0) >= 0 || splitBatches(batches).length > 1) return undefined;
+  return withoutInvalid(batches, error)?.bytes;
 }
 
 function promiseOf(submit: (done: OnProduced) => void): Promise<Produced> {

@@ -134,6 +134,11 @@ function keyRule(context: Context, topic: string): RecordRule | null {
   return { isBrokenBy: ({ keyLength }) => keyLength < 0, errorFor: () => keyMissing(topic) };
 }
 
+/** Whether a batch is rejected only for the sake of a queue, and only for some of its records. */
+export function isQueueRejection({ details }: WalrusError): boolean {
+  return details['isOfQueue'] === true;
+}
+
 function hasTime(record: RecordIterator): boolean {
   const { bytes, valueStart, valueLength, recordEnd: end, timestampMs } = record;
   const headersAt = record.headersCount === 0 ? 0 : valueStart + Math.max(0, valueLength);
@@ -147,7 +152,10 @@ function waitingRule({ metadata }: Context, topic: string): RecordRule | null {
     return null;
   return {
     isBrokenBy: (record) => record.valueLength >= 0 && hasTime(record),
-    errorFor: () => new WalrusError('LIMIT_REACHED', `Cannot add a job to topic ${topic}: ${why}`),
+    errorFor: () =>
+      new WalrusError('LIMIT_REACHED', `Cannot add a job to topic ${topic}: ${why}`, {
+        details: { isOfQueue: true },
+      }),
   };
 }
 
@@ -171,7 +179,8 @@ function partitionRule({ metadata }: Context, destination: Destination): RecordR
       if (keyLength < 0 || !(anyReplaces || valueLength < 0 || hasTime(record))) return false;
       return partitionOf(bytes.subarray(keyStart, keyStart + keyLength), count) !== partition;
     },
-    errorFor: () => new WalrusError('MALFORMED', message, { details: { problem: 'KEY' } }),
+    errorFor: () =>
+      new WalrusError('MALFORMED', message, { details: { problem: 'KEY', isOfQueue: true } }),
   };
 }
 
