@@ -31,18 +31,29 @@ export interface LetterPorts<Own extends Letter> {
   /** Returns the letters whose job its topic still has. */
   findPresent(letters: readonly Own[]): Promise<ReadonlySet<Own>>;
   requeue(letters: readonly Own[]): Promise<void>;
-  /** Needed for `ifGone: 'append'`. */
+  /** Returns the letters whose job a later one, or a tombstone, is known to have replaced. */
+  findReplaced?(letters: readonly Own[]): Promise<ReadonlySet<Own>>;
+  /** Like `findReplaced`, it is needed only if the rules append copies. */
   appendCopies?(letters: readonly Own[]): Promise<void>;
   store(changes: readonly MarkChange[]): Promise<void>;
 }
+
+/**
+ * A cancellation may have been deleted together with its job. So `append` leaves the letter of a
+ * job that could have been cancelled, and `force` appends it unless the cancellation still exists.
+ */
+export const IF_GONE = ['append', 'force', 'skip'] as const;
+export type IfGone = (typeof IF_GONE)[number];
 
 export interface LetterRules<Own extends Letter> {
   readonly action: FailedAction;
   /** Those that the queue consumes. */
   readonly topics: ReadonlySet<string>;
   readonly isChosen: (letter: Own) => boolean;
+  /** Whether a later record could have cancelled its job (Q8). Default: none could. */
+  readonly isCancellable?: (letter: Own) => boolean;
   /** Without it, a letter whose job is gone stays. */
-  readonly ifGone?: 'append' | 'skip' | undefined;
+  readonly ifGone?: IfGone | undefined;
   readonly dryRun?: boolean | undefined;
 }
 
@@ -102,11 +113,21 @@ export class LetterRun<Own extends Letter> {
     const copies = known.filter((each) => each.hasCopy && !present.has(each));
     // The queue has left their topic, or the caller may not see it.
     const strays = letters.filter(({ topic }) => !topics.has(topic));
-    return {
-      requeued: known.filter((each) => present.has(each)),
-      appended: ifGone === 'append' ? copies : [],
-      gone: ifGone === undefined ? [...copies, ...strays] : [],
-    };
+    const requeued = known.filter((each) => present.has(each));
+    if (ifGone === undefined) return { requeued, appended: [], gone: [...copies, ...strays] };
+    if (ifGone === 'skip') return { requeued, appended: [], gone: [] };
+    return { requeued, ...(await this.#sortCopies(copies)) };
+  }
+
+  /** The copy of a replaced job would run, and would in turn replace its key's newer job. */
+  async #sortCopies(copies: readonly Own[]): Promise<Record<'appended' | 'gone', Own[]>> {
+    const { ifGone, isCancellable = () => false } = this.#rules;
+    const replaced = await this.#ports.findReplaced?.(copies.filter(isCancellable));
+    const { appended = [], gone = [] } = Object.groupBy(
+      copies.filter((each) => replaced?.has(each) !== true),
+      (each) => (ifGone === 'append' && isCancellable(each) ? 'gone' : 'appended'),
+    );
+    return { appended, gone };
   }
 
   /** A span also covers other queues' letters, up to the next own one that stays. */

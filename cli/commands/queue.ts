@@ -26,6 +26,8 @@ import { queueProgressEffects } from '../../base/cluster/sideEffects.ts';
 
 export const NAME = { name: 'QUEUE', description: "the queue's group" };
 export const HINTS = { GROUP_NOT_FOUND: 'see `walrus queue list`' };
+/** What the commands on an existing queue have in common. */
+export const ON_QUEUE = { args: [NAME], hints: HINTS };
 export const KEY_FLAG = {
   key: { kind: 'text', value: 'KEY', description: 'Only the jobs with exactly this key.' },
 } as const;
@@ -49,9 +51,8 @@ export const queueList: CommandBody = {
 };
 
 export const queueDescribe: CommandBody = {
-  args: [NAME],
+  ...ON_QUEUE,
   flags: {},
-  hints: HINTS,
   notes: [
     'BACKLOG counts the unfinished records. It includes those that are LOCKED by a worker, RETRYING, FAILED and not yet in the dead-letter topic, or WAITING for their time or for an earlier job of their key.',
   ],
@@ -208,9 +209,8 @@ export const queueReset: CommandBody = {
 };
 
 export const queueDelete: CommandBody = {
-  args: [NAME],
+  ...ON_QUEUE,
   flags: YES_FLAG,
-  hints: HINTS,
   notes: [
     'Its topics stay. A worker that starts afterwards creates the queue again. With the library, it then processes all their records; with a Kafka client, only new ones.',
   ],

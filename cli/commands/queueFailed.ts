@@ -14,9 +14,10 @@ import {
   textOf,
 } from '../command.ts';
 import { UsageError } from '../parsing/usageError.ts';
-import { DRY_RUN, HINTS, KEY_FLAG, NAME } from './queue.ts';
+import { DRY_RUN, HINTS, KEY_FLAG, NAME, ON_QUEUE } from './queue.ts';
 
 const JOB = /^([\w.-]+)\/(\d{1,9}):(\d{1,15})$/;
+const IF_GONE = ['append', 'force', 'skip'] as const;
 const HEADINGS = ['TOPIC', 'PARTITION', 'OFFSET', 'DELIVERIES', 'FAILED', 'KEY', 'REASON'];
 
 const SELECTION = {
@@ -51,12 +52,11 @@ function rowOf({ topic, partition, offset, key, ...each }: DeadLetter): string[]
 }
 
 export const queueFailed: CommandBody = {
-  args: [NAME],
+  ...ON_QUEUE,
   flags: {
     skip: { kind: 'integer', value: 'N', min: 0, description: 'Leaves out the latest N records.' },
     ...KEY_FLAG,
   },
-  hints: HINTS,
   notes: [
     'It lists up to 1,000 records, the latest first. `walrus queue redrive` tries them again.',
   ],
@@ -75,9 +75,8 @@ export const queueFailed: CommandBody = {
 };
 
 export const queueLetters: CommandBody = {
-  args: [NAME],
+  ...ON_QUEUE,
   flags: KEY_FLAG,
-  hints: HINTS,
   notes: [
     'It lists the first 1,000 that no redrive or discard has handled, with the places of their jobs.',
   ],
@@ -91,7 +90,7 @@ export const queueLetters: CommandBody = {
 };
 
 export const queueDiscard: CommandBody = {
-  args: [NAME],
+  ...ON_QUEUE,
   flags: {
     ...SELECTION,
     'dead-letters': {
@@ -99,7 +98,6 @@ export const queueDiscard: CommandBody = {
       description: 'Also discards all dead letters. --key and --job choose among them anyway.',
     },
   },
-  hints: HINTS,
   notes: ['The records stay in their topic, and dead letters in theirs.'],
   async run(context) {
     const group = argumentOf(context, 0);
@@ -110,6 +108,8 @@ export const queueDiscard: CommandBody = {
       ? await client.discard(group, selection)
       : await client.admin.discardFailed(group);
     context.output.result({ discarded }, `discarded ${counted(discarded, 'record')}`);
+    if (!takesLetters && discarded === 0)
+      context.output.note('Dead letters are discarded only with --dead-letters, --key or --job.');
     return undefined;
   },
 };
@@ -120,8 +120,9 @@ export const queueRedrive: CommandBody = {
     'if-gone': {
       kind: 'text',
       value: 'ACTION',
+      choices: IF_GONE,
       description:
-        "For a record that its topic no longer has: `append` the letter's copy, which other groups see too, or `skip` it. Default: the letter stays, and the command fails after it has taken all others.",
+        "For a record that its topic no longer has: `append` the letter's copy, which other groups see too, or `skip` it. A scheduled job with a key and a time needs `force` instead of `append`, because its cancellation may be gone too. Default: the letter stays, and the command fails after it has taken all others.",
     },
     ...SELECTION,
     ...DRY_RUN,
@@ -129,16 +130,14 @@ export const queueRedrive: CommandBody = {
   hints: {
     ...HINTS,
     OFFSET_OUT_OF_RANGE:
-      'continue with `--if-gone append`, which writes the copy to the topic for all its groups, or `--if-gone skip`',
+      'continue with `--if-gone append`, which writes the copy to the topic for all its groups; with `--if-gone force`, which also does so for a job that may have been cancelled; or with `--if-gone skip`',
   },
   notes: [
     'Only this queue gets the records again. The consumer group `QUEUE.redrive` remembers which letters are done.',
   ],
   async run(context) {
     const dryRun = isGiven(context, 'dry-run');
-    const ifGone = textOf(context, 'if-gone');
-    if (ifGone !== undefined && ifGone !== 'append' && ifGone !== 'skip')
-      throw new UsageError(`--if-gone must be append or skip, not ${JSON.stringify(ifGone)}`);
+    const ifGone = IF_GONE.find((each) => each === textOf(context, 'if-gone'));
     const result = await (
       await context.client()
     ).redrive(argumentOf(context, 0), {

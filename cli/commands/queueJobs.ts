@@ -7,12 +7,12 @@ import type { JobState } from '../../client/index.ts';
 import { type CommandBody, argumentOf, textOf } from '../command.ts';
 import { UsageError } from '../parsing/usageError.ts';
 import { placeOf } from './group.ts';
-import { HINTS, KEY_FLAG, NAME } from './queue.ts';
+import { HINTS, KEY_FLAG, NAME, ON_QUEUE } from './queue.ts';
 
 const JOB_STATES: readonly JobState[] = ['running', 'retrying', 'scheduled', 'waiting'];
 
 export const queueJobs: CommandBody = {
-  args: [NAME],
+  ...ON_QUEUE,
   flags: {
     state: {
       kind: 'text',
@@ -23,7 +23,6 @@ export const queueJobs: CommandBody = {
     },
     ...KEY_FLAG,
   },
-  hints: HINTS,
   notes: [
     'It lists up to 200 jobs: those that have been running for the longest, or those that are due first. WORKER and ERROR are those of the running or the last attempt. A job is `waiting` for a worker, or for an earlier job of its key.',
   ],

@@ -1,6 +1,8 @@
 /** An operator finds single jobs by key, and redrives or discards them. */
 import { afterEach, beforeAll, expect, test } from '@jest/globals';
+import { offset as asOffset } from '../../base/units.ts';
 import { JobCluster } from '../../node/testing/jobCluster.ts';
+import { APIS } from '../../protocol/client/apis.ts';
 import type { JobState } from '../../protocol/client/queues.ts';
 
 const world = new JobCluster(8);
@@ -89,4 +91,34 @@ test('a scheduled job beyond the first page is found, and a failed one keeps its
   expect((await world.wait(admin.listFailed(group))).records).toMatchObject([
     { key: 'now', reason: 'Failed by an operator. Last error: The van is full.' },
   ]);
+});
+
+test('the copy of a cancelled or replaced job is not appended, and a doubtful one only by force', async () => {
+  const options = { mode: 'scheduled', deadLetterTopic: 'lost' } as const;
+  const { send, work, group } = await world.jobs(options);
+  const client = world.newClient();
+  const failing = await work((job) => job.reject());
+  const due = (...keys: string[]) => keyed(...keys).map((each) => ({ ...each, delayMs: 0 }));
+  await send(...due('cancelled', 'moved', 'twice', 'live'), ...keyed('untimed'));
+  await world.pass(1000);
+  await send({ key: 'twice', value: 'second', delayMs: 0 });
+  await world.pass(1000);
+  await world.wait(failing.close());
+  await send({ key: 'cancelled', value: null }, { key: 'moved', value: 'newer', delayMs: 3000 });
+  const deletion = { topic: group, partition: 0, beforeOffset: asOffset(6) };
+  await world.wait(world.ask(APIS.DeleteRecords, deletion));
+  const ran: string[] = [];
+  await work(({ value }) => ran.push(value!));
+
+  await expect(world.wait(client.redrive(group, { ifGone: 'append' }))).rejects.toThrow(
+    'may have been cancelled (2 such letters in all; 1 other record got redriven)',
+  );
+  await world.pass(500);
+  expect(ran.splice(0)).toEqual(['untimed']);
+  expect(await world.wait(client.redrive(group, { ifGone: 'force' }))).toMatchObject({
+    appended: 2,
+  });
+  await world.pass(4000);
+  expect(ran.sort()).toEqual(['live', 'newer', 'second']);
+  expect(await world.wait(client.listDeadLetters(group))).toEqual([]);
 });

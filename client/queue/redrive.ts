@@ -1,5 +1,6 @@
 /** Redrives, discards and lists failed jobs, whether the queue keeps them or has dead letters. */
 import { BOOLEAN, oneOf } from '../../base/arguments.ts';
+import type { GroupConfigName } from '../../base/configs/groupConfigs.ts';
 import { WalrusError } from '../../base/errors.ts';
 import { counted } from '../../base/text/counted.ts';
 import { quoted } from '../../base/text/quoting.ts';
@@ -9,7 +10,8 @@ import {
   type FailedResolution,
   totalBacklogOf,
 } from '../../protocol/client/queues.ts';
-import { LetterRun, goneError, unhandledAmong } from '../../protocol/letterRun.ts';
+import { IF_GONE, LetterRun, goneError, unhandledAmong } from '../../protocol/letterRun.ts';
+import { hasKeyAndTime } from './letters/letterCopies.ts';
 import { letterPorts } from './letters/letterPorts.ts';
 import { findLetterTopic, readRounds } from './letters/letterReader.ts';
 import type { LetterClient, ReadLetter } from './letters/letterReader.ts';
@@ -22,16 +24,18 @@ export interface RedriveOptions extends JobSelection {
   readonly dryRun?: boolean;
   /**
    * What becomes of a letter's copy once its topic has lost the record. By default, the letter
-   * stays, and the redrive throws after it has taken all others.
+   * stays, and the redrive throws after it has taken all others. `append` does the same for a
+   * scheduled job with a key and a time, whose cancellation may be lost too. `force` appends that
+   * one as well. Both skip a job that is known to be cancelled or replaced.
    */
-  readonly ifGone?: 'append' | 'skip' | undefined;
+  readonly ifGone?: 'append' | 'force' | 'skip' | undefined;
 }
 
 export interface RedriveResult {
   readonly redriven: number;
   /** Those of `redriven` whose copy was appended. */
   readonly appended: number;
-  /** Jobs whose record is gone, or of a topic that the queue has left. */
+  /** Jobs whose record is gone and was not appended, or of a topic that the queue has left. */
   readonly skipped: number;
 }
 
@@ -46,7 +50,7 @@ export interface DeadLetter extends RecordPlace {
 
 const REDRIVE = {
   call: 'redrive()',
-  kinds: { ...SELECTION_KINDS, dryRun: BOOLEAN, ifGone: oneOf('append', 'skip') },
+  kinds: { ...SELECTION_KINDS, dryRun: BOOLEAN, ifGone: oneOf(...IF_GONE) },
 };
 
 /** `Client.redrive` documents it. */
@@ -79,8 +83,16 @@ export async function redrive(
     );
   }
   if (run?.firstGone === undefined) return result;
-  const others = `${counted(result.redriven, 'other record')} ${dryRun ? 'would be' : 'got'} redriven`;
-  throw goneError(run.firstGone, ` (${counted(gone, 'such letter')} in all; ${others})`);
+  throw goneError(run.firstGone, goneText(options, { gone, redriven: result.redriven }));
+}
+
+function goneText(
+  { dryRun = false, ifGone }: RedriveOptions,
+  { gone, redriven }: Readonly<Record<'gone' | 'redriven', number>>,
+): string {
+  const others = `${counted(redriven, 'other record')} ${dryRun ? 'would be' : 'got'} redriven`;
+  const doubt = ifGone === 'append' ? ', and the job may have been cancelled' : '';
+  return `${doubt} (${counted(gone, 'such letter')} in all; ${others})`;
 }
 
 /** `Client.discard` documents it. */
@@ -128,10 +140,18 @@ function listed(letter: ReadLetter): DeadLetter {
 async function describe(
   { requests }: LetterClient,
   group: string,
-): Promise<{ topic: string | undefined; topics: ReadonlySet<string>; keptCount: number }> {
+): Promise<{
+  topic: string | undefined;
+  topics: ReadonlySet<string>;
+  keptCount: number;
+  isScheduled: boolean;
+}> {
   const { configs, partitions } = await new QueueAdmin(requests).describe(group);
+  const valueOf = (name: GroupConfigName): string | undefined =>
+    configs.find((each) => each.name === name)?.value;
   return {
-    topic: configs.find(({ name }) => name === 'errors.deadletterqueue.topic.name')?.value,
+    topic: valueOf('errors.deadletterqueue.topic.name'),
+    isScheduled: valueOf('share.delivery.mode') === 'scheduled',
     topics: new Set(partitions.map((each) => each.topic)),
     keptCount: totalBacklogOf(partitions).redrivable,
   };
@@ -143,11 +163,12 @@ async function resolveLetters(
   action: FailedAction,
   options: RedriveOptions,
 ): Promise<{ run?: LetterRun<ReadLetter>; keptCount: number }> {
-  const { topic, topics, keptCount } = await describe(client, group);
+  const { topic, topics, keptCount, isScheduled } = await describe(client, group);
   if (topic === undefined && keptCount === 0) throw configsHidden(group);
   if (topic === undefined || topic === '') return { keptCount };
   const source = await findLetterTopic(client, group, topic);
-  const rules = { ...options, action, topics, isChosen: chooserOf(options) };
+  const isCancellable = (letter: ReadLetter): boolean => isScheduled && hasKeyAndTime(letter);
+  const rules = { ...options, action, topics, isChosen: chooserOf(options), isCancellable };
   const run = new LetterRun(source, letterPorts(client, source), rules);
   for await (const { letters, scanned } of readRounds(client, source))
     await run.round(letters, scanned);

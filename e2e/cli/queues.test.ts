@@ -34,7 +34,7 @@ test(
       );
       expect([await run('redrive workers'), await run('discard workers')]).toEqual([
         'redrove 1 record\n',
-        'discarded 0 records\n',
+        'discarded 0 records\nDead letters are discarded only with --dead-letters, --key or --job.\n',
       ]);
       await waitFor(
         'the job has failed',

@@ -10,6 +10,7 @@ import type { LetterPorts } from '../../../protocol/letterRun.ts';
 import type { ConsumedRecord } from '../../consumer/consumedBatch.ts';
 import type { Consumer } from '../../consumer/consumer.ts';
 import { byPartition, requeue } from '../requeue.ts';
+import { LetterCopies } from './letterCopies.ts';
 import type { LetterClient, LetterTopic, ReadLetter } from './letterReader.ts';
 
 /** Between two originals, reading so many records is cheaper than opening another consumer. */
@@ -18,6 +19,7 @@ const SKIP_COUNT_MAX = 1000;
 export function letterPorts(client: LetterClient, source: LetterTopic): LetterPorts<ReadLetter> {
   const { requests } = client;
   const { group, topic, keepsGaps } = source;
+  const copies = new LetterCopies(client);
   return {
     async findPresent(letters) {
       const present = new Set<ReadLetter>();
@@ -27,24 +29,14 @@ export function letterPorts(client: LetterClient, source: LetterTopic): LetterPo
       return present;
     },
     requeue: (letters) => requeue(requests, group, letters),
-    appendCopies: (letters) => appendCopies(client, letters),
+    findReplaced: (letters) => copies.findReplaced(letters),
+    appendCopies: (letters) => copies.append(letters),
     async store(partitions) {
       const offsets = partitions.map((each) => ({ ...each, topic, offset: asOffset(each.offset) }));
       if (keepsGaps) await requests.call(APIS.MarkLetters, { group, topic, partitions });
       else await requests.call(APIS.CommitPositions, { group: redriveGroupOf(group), offsets });
     },
   };
-}
-
-async function appendCopies(client: LetterClient, letters: readonly ReadLetter[]): Promise<void> {
-  for (const [topic, some] of Map.groupBy(letters, (each) => each.topic)) {
-    const producer = await client.producer({ topic });
-    try {
-      for (const copy of some.flatMap((each) => each.copy ?? [])) await producer.send(copy);
-    } finally {
-      await producer.close();
-    }
-  }
 }
 
 /** Takes at least one letter off `unread`, and adds those whose record exists to `present`. */
