@@ -54,3 +54,8 @@ test('the old timestamp limit applies where no newer one is set', () => {
     ...after,
   });
 });
+
+test('the default of queue.holds does not become a veto against scheduled queues', () => {
+  expect(of({ 'queue.holds': 'none' })).toEqual(of({}));
+  expect(of({ 'queue.holds': 'all' }).configs).toMatchObject({ 'queue.holds': 'all' });
+});

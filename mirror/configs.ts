@@ -43,6 +43,8 @@ export function mirroredConfigs(configs: ReadonlyMap<string, string>): {
   const settings: Record<string, string> = { 'retention.ms': '-1', 'retention.bytes': '-1' };
   const skipped: SkippedConfig[] = [];
   for (const [name, value] of withCurrentNames(configs)) {
+    // As a stored value, this default would be an owner's veto, which no worker overrides.
+    if (name === 'queue.holds' && value === 'none') continue;
     const why = whySkipped(name, value);
     const parsed = why === null ? parseConfig(name, value) : { value: undefined, problem: why };
     const applied = parsed.value ?? KEEPING_ALL.get(name);

@@ -3,7 +3,7 @@
  * Walrus source can supply them. Otherwise, a queue has just its start offsets.
  */
 import { isWalrusCluster } from '../../base/cluster/mirrors.ts';
-import { WalrusError } from '../../base/errors.ts';
+import { WalrusError, isWalrusError } from '../../base/errors.ts';
 import { counted } from '../../base/text/counted.ts';
 import { quoted } from '../../base/text/quoting.ts';
 import type { AdminRequests } from '../../client/admin/adminRequests.ts';
@@ -75,7 +75,9 @@ async function copyState(
   { listed, queue: { group } }: Move,
 ): Promise<undefined> {
   const name = { group, topic: listed.topic };
-  const { changedAt, total, parts } = await source.callNew(APIS.ExportQueue, { ...name, skip: 0 });
+  const { changedAt, total, parts } = await source
+    .callNew(APIS.ExportQueue, { ...name, skip: 0 })
+    .catch(blameSource);
   const all = [...parts];
   while (all.length < total) {
     const page = await source.callNew(APIS.ExportQueue, { ...name, skip: all.length });
@@ -87,6 +89,13 @@ async function copyState(
   }
   for (const part of all)
     await destination.callNew(APIS.ImportQueue, { group, ...refOf(listed), part });
+}
+
+/** The usual advice to upgrade does not say which of the two clusters is meant. */
+function blameSource(error: unknown): never {
+  if (!isWalrusError(error, 'FEATURE_UNAVAILABLE')) throw error;
+  const message = 'the source supplies only its start offsets until it runs Walrus 0.11';
+  throw new WalrusError('FEATURE_UNAVAILABLE', message, { cause: error });
 }
 
 function configsLoss(group: string, { message }: WalrusError): string {

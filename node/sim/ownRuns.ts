@@ -7,12 +7,15 @@ import { runReturningNode } from './returningNode.ts';
 import type { ScenarioKind } from './scenarios.ts';
 import { runUnwellHost } from './unwell/unwellHost.ts';
 import { runFloodedQuota } from './workloads/floodedQuota.ts';
+import { runQueuePromotion } from './workloads/mirror/queuePromotion.ts';
 import { runPlannedOperations } from './workloads/plannedOperations.ts';
 import { runShiftingLoad } from './workloads/shiftingLoad.ts';
 import { runVanishingReplicas } from './workloads/vanishingReplicas.ts';
 
 export const OWN_RUNS: Partial<Record<ScenarioKind, (world: BankWorld) => Promise<void>>> = {
   plannedOperations: runPlannedOperations,
+  promotedOrder: (world) => runQueuePromotion(world, 'ordered'),
+  promotedSchedule: (world) => runQueuePromotion(world, 'scheduled'),
   shiftingLoad: runShiftingLoad,
   floodedQuota: runFloodedQuota,
   crowd: runCrowd,

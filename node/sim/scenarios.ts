@@ -244,6 +244,9 @@ export const SCENARIOS = {
   lastingOutage: () => null,
   /** Nothing fails. It is a run of its own (workloads/plannedOperations.ts). */
   plannedOperations: () => null,
+  /** A queue is promoted. They are runs of their own (workloads/mirror/queuePromotion.ts). */
+  promotedOrder: () => null,
+  promotedSchedule: () => null,
   /** The load changes. It is a run of its own (workloads/shiftingLoad.ts). */
   shiftingLoad: () => null,
   /** A team reaches its storage quota. It is a run of its own (workloads/floodedQuota.ts). */

@@ -25,6 +25,8 @@ export class IdleShares {
 
   /** Whether locks must expire, dead letters be written or jobs become due. */
   needsLeader(share: ShareProgress): boolean {
+    // Any write would make it this cluster's own, and its promotion could not be repeated.
+    if (isCopied(share)) return false;
     if (!this.#dispatches(share))
       return share.pending.flat().some(({ state }) => state !== 'Waiting');
     const { host, metadata } = this.#context;

@@ -326,7 +326,7 @@ export class LocalShares {
   #discardDeleted(stored: ShareProgress): void {
     const metadata = this.#services.context.metadata.state;
     const start = partitionRecord(metadata, stored.topic, stored.partition)?.logStartOffset ?? 0;
-    if (!hasFailedBefore(stored, start)) return;
+    if (isCopied(stored) || !hasFailedBefore(stored, start)) return;
     const { logger, bounds } = this.#services.context;
     const { group, topic, partition } = stored;
     const report = ({ discarded: count }: FailedResolution): void => {

@@ -2,6 +2,7 @@
 import type { PlantedBug } from './types.ts';
 
 const SHARES = 'node/coordinators/shares';
+const QUEUE_PARTS = 'node/state/mirrors/queueParts.ts';
 
 export const JOB_BUGS: readonly PlantedBug[] = [
   {
@@ -239,6 +240,41 @@ export const JOB_BUGS: readonly PlantedBug[] = [
         find: "holdsOf(metadata, queue) === 'all'",
         replace: 'false',
       },
+    ],
+  },
+  {
+    name: 'PromotionRepeatsOrderedJobs',
+    rule: 'M8',
+    what: 'a promoted queue continues at its start offset',
+    foundBy: ['StaysAcknowledged', 'KeyOrder'],
+    focus: 'promotedOrder',
+    seeds: 10,
+    changes: [{ file: QUEUE_PARTS, find: 'at === length - 1 && last', replace: 'false' }],
+  },
+  {
+    name: 'PromotionForgetsWatermark',
+    rule: 'M8',
+    what: 'a promoted queue takes finished jobs for waiting ones',
+    foundBy: ['StaysAcknowledged'],
+    focus: 'promotedSchedule',
+    seeds: 10,
+    changes: [
+      {
+        file: QUEUE_PARTS,
+        find: 'pending, waiting, untimedReplaceTo };',
+        replace: 'pending, waiting: waiting && { ...waiting, watermarkMs: 0 }, untimedReplaceTo };',
+      },
+    ],
+  },
+  {
+    name: 'PromotionForgetsFailedJobs',
+    rule: 'M8',
+    what: 'a promoted queue has nothing to redrive',
+    foundBy: ['JobsFinish'],
+    focus: 'promotedSchedule',
+    seeds: 20,
+    changes: [
+      { file: 'node/state/mirrors/importQueue.ts', find: 'failedCount === 0', replace: 'true' },
     ],
   },
 ];

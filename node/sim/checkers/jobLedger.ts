@@ -112,6 +112,15 @@ export class JobLedger {
     }
   }
 
+  /** For a scheduled queue whose topic deletes nothing, once all failed jobs are redriven. */
+  checkRedriven(): void {
+    for (const [job, later] of this.#withLater()) {
+      const isReplaced =
+        job.dueMs !== null && later.some((each) => each.isTombstone || each.dueMs !== null);
+      if (job.rejectedMs < Infinity && !isReplaced) checkProcessed(job);
+    }
+  }
+
   /** Each job that is in the log, with the records of its key that are, or may be, after it. */
   *#withLater(): Iterable<[SentJob, SentJob[]]> {
     if (this.#jobs.every(({ processedMs }) => processedMs === Infinity))

@@ -4,6 +4,7 @@ import { decodeUtf8Lossy } from '../../../base/binary/bytes.ts';
 import type { GroupConfigName } from '../../../base/configs/groupConfigs.ts';
 import { between, chance } from '../../../base/system/random.ts';
 import { APIS } from '../../../protocol/client/apis.ts';
+import type { QueuePartition } from '../../../protocol/client/queues.ts';
 import { KAFKA_APIS } from '../../../protocol/kafka/messages/index.ts';
 import { recordsCountOf, splitBatches, walkBatches } from '../../../protocol/recordBatch.ts';
 import { RecordIterator } from '../../../protocol/recordIterator.ts';
@@ -56,6 +57,10 @@ export function jobsIn(batches: Uint8Array): TextRecord[] {
   });
 }
 
+function hasNoBacklog({ backlog }: QueuePartition): boolean {
+  return backlog === 0;
+}
+
 export class JobQueue {
   readonly #actors: Actors;
   readonly #name: typeof QUEUE;
@@ -82,6 +87,12 @@ export class JobQueue {
     await actors.persist(() => actors.ask(APIS.AlterGroupConfigs, { ...this.#name, changes }));
   }
 
+  /** In place of `setUp`, for a queue that has come from another cluster. */
+  async find(): Promise<void> {
+    const actors = this.#actors;
+    this.#topicId = (await actors.persist(() => actors.describe(this.#name.topic))).topicId;
+  }
+
   /**
    * As everywhere in a run, a value begins with its log.
    * @returns the records that were acknowledged.
@@ -102,8 +113,8 @@ export class JobQueue {
     );
   }
 
-  /** Runs workers of both protocols, until the producers have ended and the backlog is empty. */
-  async work(producing: Promise<unknown>, handle: Handler): Promise<void> {
+  /** Runs workers of both protocols, until the producers have ended and each partition is done. */
+  async work(producing: Promise<unknown>, handle: Handler, isDone = hasNoBacklog): Promise<void> {
     const actors = this.#actors;
     let isEmpty = false;
     const steps = JOB_PARTITIONS.flatMap((partition) => [
@@ -115,7 +126,7 @@ export class JobQueue {
     while (!isEmpty) {
       await actors.idle(500);
       const { partitions = [] } = (await actors.ask(APIS.DescribeQueue, this.#name)) ?? {};
-      isEmpty = partitions.length > 0 && partitions.every(({ backlog }) => backlog === 0);
+      isEmpty = partitions.length > 0 && partitions.every(isDone);
     }
     await Promise.all(workers);
   }

@@ -8,6 +8,7 @@ import { encodeUtf8 } from '../../../base/binary/bytes.ts';
 import { supports } from '../../../base/cluster/features.ts';
 import { between, chance } from '../../../base/system/random.ts';
 import { APIS } from '../../../protocol/client/apis.ts';
+import type { QueuePartition } from '../../../protocol/client/queues.ts';
 import { RUN_AT_HEADER } from '../../../protocol/jobTime.ts';
 import { partitionOf } from '../../../protocol/partitioner.ts';
 import { RecordBatchBuilder } from '../../../protocol/recordBatchBuilder.ts';
@@ -20,7 +21,9 @@ import { Actors } from './actors.ts';
 import { JOB_PARTITIONS, type Job, JobQueue } from './jobQueue.ts';
 
 const LOCK_MS = 1500;
-const DELAY_MS_MAX = 8000;
+const USUAL = { delayMsMax: 8000, rejectedRatio: 0.03 };
+/** Each run must still have waiting and failed jobs at its promotion. */
+const BEFORE_A_MOVE = { delayMsMax: 45_000, rejectedRatio: 0.15 };
 const FREEZE_MS_MAX = 3 * LOCK_MS;
 /** In each partition. Few keys make long lines, and many let scheduled jobs survive. */
 const KEY_COUNTS = { ordered: 5, scheduled: 60 } as const;
@@ -33,14 +36,16 @@ const COMPACTED = {
 type NewJob = Pick<SentJob, 'partition' | 'key' | 'isTombstone' | 'dueMs'>;
 
 export class KeyedJobUser {
-  readonly #actors: Actors;
   readonly #mode: keyof typeof KEY_COUNTS;
   readonly #name: { readonly group: string; readonly topic: string };
   readonly #isCompacted: boolean;
   readonly #hasRetention: boolean;
-  readonly #queue: JobQueue;
   readonly #jobs = new JobLedger();
   readonly #locks = new QueueLedger();
+  #actors: Actors;
+  #queue: JobQueue;
+  #habits = USUAL;
+  #redrivesAll = false;
   /** The appends of handlers; null once the producers have ended. */
   #replacing: Promise<unknown>[] | null = [];
   #untimedReplace = false;
@@ -55,10 +60,37 @@ export class KeyedJobUser {
   }
 
   async run(busyMs: number): Promise<void> {
-    const actors = this.#actors;
-    const untilMs = actors.nowMs + busyMs;
+    const untilMs = this.#actors.nowMs + busyMs;
     await this.#setUp();
+    await this.#redriveDuring(this.#work(untilMs));
+  }
+
+  /** Stops its workers while jobs wait, retry and have failed. It can be repeated. */
+  async runUnfinished(busyMs: number): Promise<void> {
+    const actors = this.#actors;
+    this.#habits = BEFORE_A_MOVE;
+    await this.#setUp();
+    const working = this.#work(actors.nowMs + busyMs, () => true);
+    await Promise.all([working, this.#redriveDuring(actors.idle(busyMs / 3))]);
+  }
+
+  /** Continues in the cluster to which its queue has moved, until no job is left or failed. */
+  async finishIn(world: BankWorld, busyMs: number): Promise<void> {
+    this.#actors = new Actors(world);
+    this.#queue = new JobQueue(this.#actors, this.#name);
+    this.#habits = USUAL;
+    this.#redrivesAll = true;
+    await this.#queue.find();
+    const untilMs = this.#actors.nowMs + busyMs;
+    await this.#redriveDuring(
+      this.#work(untilMs, ({ backlog, redrivable }) => backlog === 0 && redrivable === 0),
+    );
+  }
+
+  #work(untilMs: number, isDone?: (partition: QueuePartition) => boolean): Promise<void> {
+    const actors = this.#actors;
     const isOver = (): boolean => actors.nowMs >= untilMs;
+    this.#replacing = [];
     const producing = Promise.all(
       JOB_PARTITIONS.map((partition) => actors.repeat(isOver, () => this.#produce(partition))),
     ).then(() => {
@@ -66,16 +98,21 @@ export class KeyedJobUser {
       this.#replacing = null;
       return Promise.all(appends);
     });
-    let isEmpty = false;
+    return this.#queue.work(producing, (job) => this.#handle(job), isDone);
+  }
+
+  async #redriveDuring(work: Promise<void>): Promise<void> {
+    const actors = this.#actors;
+    let isOver = false;
     const redriving = actors.repeat(
-      () => isEmpty,
+      () => isOver,
       async () => {
         await actors.idle(500, 2000);
         await actors.ask(APIS.ResolveFailed, { ...this.#name, action: 'redrive' });
       },
     );
-    await this.#queue.work(producing, (job) => this.#handle(job));
-    isEmpty = true;
+    await work;
+    isOver = true;
     await redriving;
   }
 
@@ -125,7 +162,7 @@ export class KeyedJobUser {
     const hasTime = isScheduled && !isTombstone && chance(random, 0.85);
     // Some are overdue, and some share their time.
     const dueMs = hasTime
-      ? 100 * Math.ceil((nowMs + between(random, -1000, DELAY_MS_MAX)) / 100)
+      ? 100 * Math.ceil((nowMs + between(random, -1000, this.#habits.delayMsMax)) / 100)
       : null;
     return { partition, key, isTombstone, dueMs };
   }
@@ -176,7 +213,7 @@ export class KeyedJobUser {
   ): Promise<void> {
     const actors = this.#actors;
     const { random } = actors;
-    if (chance(random, isReplaced ? 0.5 : 0.03)) {
+    if (chance(random, isReplaced ? 0.5 : this.#habits.rejectedRatio)) {
       job.rejectedMs = Math.min(job.rejectedMs, actors.nowMs);
       if ((await send('reject')) === true && isReplaced)
         job.failedReplacedMs = Math.min(job.failedReplacedMs, actors.nowMs);
@@ -215,6 +252,7 @@ export class KeyedJobUser {
   check(): void {
     if (this.#mode === 'ordered') this.#jobs.checkOrdered(this.#isCompacted);
     else this.#jobs.checkScheduled(this.#isCompacted, this.#untimedReplace);
+    if (this.#redrivesAll && this.#mode === 'scheduled') this.#jobs.checkRedriven();
     const shares = newestMetadata(this.#actors.world.cluster).shares.ofGroup(this.#name.group);
     const count = shares.reduce((sum, { waiting }) => sum + (waiting?.count ?? 0), 0);
     if (count !== 0) throw new Violation('JobsFinish', `an empty queue counts ${count} jobs`);

@@ -25,6 +25,8 @@ export const FOCUSED_ON_WORKLOADS = {
   troubledSchemas: { ...FEW_RECORDS, nodeCount: 4 },
   lastingOutage: FEW_RECORDS,
   plannedOperations: { nodeCount: 4 },
+  promotedOrder: { nodeCount: 3 },
+  promotedSchedule: { nodeCount: 3 },
 };
 
 /** A node is away until it has been replaced, or one of the scenarios that matter most happens. */

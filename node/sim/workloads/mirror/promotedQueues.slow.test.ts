@@ -1,21 +1,14 @@
 /** Queues of every mode move from one simulated Walrus cluster to another. */
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { SeededRandom } from '../../../../base/system/random.ts';
-import { AdminRequests } from '../../../../client/admin/adminRequests.ts';
-import { settingsOf } from '../../../../client/clientOptions.ts';
-import { ConnectionPool } from '../../../../client/net/pool.ts';
 import type { ProducerRecord } from '../../../../client/producer/producerRecord.ts';
 import type { QueueOptions } from '../../../../client/queue/queueOptions.ts';
-import { KafkaSource } from '../../../../mirror/kafka/kafkaSource.ts';
 import { promoteTopics } from '../../../../mirror/promote.ts';
-import { selectionOf } from '../../../../mirror/selection.ts';
 import type { Sides } from '../../../../mirror/worker/sides.ts';
 import { MirrorWorker } from '../../../../mirror/worker/worker.ts';
 import { APIS } from '../../../../protocol/client/apis.ts';
 import { ConfiguredCluster } from '../../../testing/configuredCluster.ts';
-import { clientAddressOf } from '../../simClients.ts';
-import { ModelCluster } from './modelSource.ts';
-import { simSides } from './simSides.ts';
+import { walrusSides } from './simSides.ts';
 
 /** The two clusters have their own clocks, and take turns. */
 const TURN_MS = 20;
@@ -60,7 +53,7 @@ async function prepare(topic: string, records: ProducerRecord[], options?: Parti
   await work(east, topic, options);
 }
 
-let sides: Required<Pick<Sides, 'walrusSource'>> & Sides;
+let sides: ReturnType<typeof walrusSides>;
 let worker: MirrorWorker;
 
 async function promote(topics: string[], own: Sides = sides, acceptsLosses = false) {
@@ -92,19 +85,11 @@ beforeAll(async () => {
   for (const topic of ['scheduled', 'unsupplied', 'interrupted'])
     await prepare(topic, timed, { mode: 'scheduled' });
 
-  const base = simSides(
-    { cluster: west.cluster, clients: west.clients, random: new SeededRandom(1) },
-    new ModelCluster(),
-  );
-  const world = { ...base.world, network: east.clients.streams.network(null) };
-  const addresses = east.cluster.machines.map(clientAddressOf);
-  const pool = new ConnectionPool(world, settingsOf({ addresses }));
-  sides = {
-    ...base,
-    source: new KafkaSource(world, { addresses }),
-    walrusSource: new AdminRequests(world, pool, 15_000),
-    selection: selectionOf(),
-  };
+  sides = walrusSides(east, {
+    cluster: west.cluster,
+    clients: west.clients,
+    random: new SeededRandom(1),
+  });
   const logger = { log: () => undefined };
   worker = new MirrorWorker(sides, { name: 'standby', workerCount: 1, workerIndex: 0, logger });
   void worker.run();
@@ -167,4 +152,29 @@ test("a mirror worker's repeated offsets and a repeated part leave an import as 
   });
   expect(await promote([name.topic])).toMatchObject([{ obstacles: [] }]);
   await expect(send()).rejects.toThrow('the topic is not being mirrored');
+});
+
+test('a job that awaits its dead letter does not keep an interrupted promotion from being repeated', async () => {
+  const name = { group: 'stuck', topic: 'stuck' };
+  const client = east.library({});
+  await prepare(name.topic, [], { deadLetterTopic: 'letters' });
+  await settled(client.admin.deleteTopic('letters'));
+  await settled((await settled(client.producer({ topic: name.topic }))).deliver({ value: 'bad' }));
+  await work(east, name.topic);
+  await pass(6000);
+  const { parts } = await settled(sides.walrusSource.call(APIS.ExportQueue, { ...name, skip: 0 }));
+  const { topicId } = west.metadata.topics.get(name.topic)!;
+  await settled(
+    sides.destination.requests.call(APIS.ImportQueue, { ...name, topicId, part: parts[0]! }),
+  );
+  const share = () => west.metadata.shares.get({ ...name, partition: 0 });
+  await pass(16_000); // the node looks at queues without workers
+  expect(share()).toMatchObject({ pending: [[{ state: 'Dead' }]] });
+
+  const standby = west.library({});
+  await settled(standby.admin.deleteTopic('letters')); // its stopped mirror
+  await settled(standby.admin.createTopic({ name: 'letters' }));
+  expect(await promote([name.topic])).toMatchObject([{ obstacles: [] }]);
+  await work(west, name.topic);
+  expect(await settled(standby.listDeadLetters(name.group))).toMatchObject([{ offset: 0 }]);
 });

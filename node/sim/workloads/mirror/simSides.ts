@@ -1,8 +1,12 @@
 /** What one process of `walrus mirror` gets in a simulated cluster. */
 import { WalrusError } from '../../../../base/errors.ts';
 import type { MirrorChange } from '../../../../base/cluster/mirrors.ts';
+import { AdminRequests } from '../../../../client/admin/adminRequests.ts';
+import { settingsOf } from '../../../../client/clientOptions.ts';
+import { ConnectionPool } from '../../../../client/net/pool.ts';
 import { Destination } from '../../../../mirror/destination.ts';
 import type { PartitionRef } from '../../../../mirror/destination.ts';
+import { KafkaSource } from '../../../../mirror/kafka/kafkaSource.ts';
 import { selectionOf } from '../../../../mirror/selection.ts';
 import type { Sides } from '../../../../mirror/worker/sides.ts';
 import type { ClientWorld } from '../../../../client/world.ts';
@@ -10,8 +14,9 @@ import { endOffsetOf } from '../../../../protocol/recordBatch.ts';
 import type { BankWorld } from '../../bank/kafkaCaller.ts';
 import { clientAddressOf } from '../../simClients.ts';
 import { SimClock, SimProcess } from '../../simProcess.ts';
-import { ModelSource } from './modelSource.ts';
-import type { ModelCluster } from './modelSource.ts';
+import { ModelCluster, ModelSource } from './modelSource.ts';
+
+const REQUEST_TIMEOUT_MS = 15_000;
 
 type Append = Parameters<Destination['append']>[1];
 
@@ -68,5 +73,21 @@ export function simSides(
     destination,
     source: new ModelSource(world, model),
     selection: selectionOf(),
+  };
+}
+
+/** The same with another simulated cluster as the source. */
+export function walrusSides(
+  source: Omit<BankWorld, 'random'>,
+  destination: BankWorld,
+): ReturnType<typeof simSides> & Required<Pick<Sides, 'walrusSource'>> {
+  const sides = simSides(destination, new ModelCluster());
+  const world = { ...sides.world, network: source.clients.streams.network(sides.process) };
+  const addresses = source.cluster.machines.map(clientAddressOf);
+  const pool = new ConnectionPool(world, settingsOf({ addresses }));
+  return {
+    ...sides,
+    source: new KafkaSource(world, { addresses }),
+    walrusSource: new AdminRequests(world, pool, REQUEST_TIMEOUT_MS),
   };
 }
