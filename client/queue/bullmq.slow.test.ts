@@ -286,8 +286,8 @@ test('the steps for adding a mode work on a busy queue, and lose no job', async 
   await world.pass(300);
   isBroken = false;
   await world.wait(admin.alterQueue(group, { mode: 'scheduled' }));
-  await world.wait(admin.resumeQueue(group));
   await world.wait(world.newClient().redrive(group));
+  await world.wait(admin.resumeQueue(group));
   await work(handler, { mode: 'scheduled' });
   await world.wait(old.close());
   await send({ value: 'timed', delayMs: 500 });

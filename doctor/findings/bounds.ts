@@ -54,12 +54,12 @@ const BOUNDS = {
   },
   RunningJobs: {
     what: 'handed over a partition before its jobs had finished',
-    why: 'A stop waits for half of shutdownTimeout, and a drain for five minutes. These jobs are delivered again when their locks end',
+    why: 'A stop waits for half of shutdownTimeout, and a drain for five minutes. These jobs are delivered again when their locks end. Before you restart a node, run `walrus drain`',
     command: 'walrus queue list',
   },
   JobRetention: {
     what: 'skipped jobs whose records were deleted',
-    why: "Retention must be longer than a queue's delay, retries and backlog. The node's log names the queue",
+    why: "Retention must be longer than a queue's delay, retries and backlog, unless the topic has queue.holds=all. Produce those jobs again; the node's log names the queue",
     command: 'walrus queue list',
   },
   TransactionalIds: {

@@ -171,7 +171,7 @@ function alterGroupConfigs(
   if (isModeChanged && state.shares.ofGroup(group).some(hasUnfinished)) {
     return refuse(
       'INVALID_CONFIG',
-      `${what}: it is ${mode}, and keeps that mode while it has running, retrying or waiting jobs`,
+      `${what}: it is ${mode}, and keeps that mode while it has running, retrying or waiting jobs: pause it, and let them finish or fail them (docs/bullmq.md)`,
     );
   }
   const entries = [...values]
