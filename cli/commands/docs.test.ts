@@ -57,6 +57,7 @@ test.each([
   ['WalrusRecordsLost', 'docs/operations.md#walrusrecordslost'],
   ['finalizing and rollback', 'docs/upgrading.md#finalizing-and-rollback'],
   ['max-frame-bytes', 'docs/reference/configuration.md#maxframebytes'],
+  ['docs/tls.md', 'docs/security.md#tls'],
   ['kubernetes-runbook#lost', 'a-lost-disk'],
 ])('%s is an error that says "%s"', async (name, message) => {
   const err = expect.stringContaining(message);

@@ -54,13 +54,12 @@ function findPage(name: string, section: string): string {
   if (found !== undefined) return found;
   const singular = path.posix.basename(given).replace(/s$/, '');
   const similar = pages.filter((page) => page.includes(singular));
-  const hint =
-    listed('Sections with this title', sectionsTitled(pages, `${name} ${section}`)) +
-    listed('Similar pages', similar);
+  const titled = sectionsTitled(pages, `${path.posix.basename(given)} ${section}`);
+  const hint = listed('Sections with this title', titled) + listed('Similar pages', similar);
   throw new UsageError(`The manual has no page "${name}".${hint} Run walrus docs for the contents`);
 }
 
-/** For an alert, a setting or a title that was given without its page. */
+/** For an alert, a setting or a title without its page, and for a page that became a section. */
 function sectionsTitled(pages: readonly string[], title: string): string[] {
   // Without hyphens, a flag matches its setting.
   const keyOf = (text: string): string => anchorOf(text).replaceAll('-', '');

@@ -192,7 +192,7 @@ function whyNotYet(situation: Situation, stranded: Stranded): string | null {
     return `The node is being removed, and needs no new disk. ${way}`;
   if (isOverdue(situation, stranded)) return null;
   const later = willBeOverdue(situation, stranded)
-    ? ` until ${EXTRA_HOLD_MINUTES} minutes after the hold`
+    ? ` until ${EXTRA_HOLD_MINUTES} minutes after lostDiskHold has passed`
     : '';
   const members = gone.map((each) => each.member);
   if (failureCount(situation, members) > 1) {
