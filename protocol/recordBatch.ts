@@ -30,6 +30,7 @@
 import { assert } from '../base/assert.ts';
 import { concatBytes } from '../base/binary/bytes.ts';
 import { crc32c } from '../base/binary/crc32c.ts';
+import { crc32cOfReceived } from '../base/binary/runningChecksums.ts';
 import { WalrusError } from '../base/errors.ts';
 import type { Offset, SegmentId } from '../base/units.ts';
 import {
@@ -262,7 +263,9 @@ export interface BatchProblem {
 export function validateBatch(bytes: Uint8Array, at: number, limit: number): BatchProblem | null {
   const problem = validateBatchHeader(bytes, at, limit);
   if (problem !== null) return problem;
-  const computed = computeBatchCrc(bytes, at, batchSizeOf(bytes, at));
+  const covered = bytes.subarray(at + BATCH_FIELD.ATTRIBUTES, at + batchSizeOf(bytes, at));
+  // Nodes patch the header of a batch in place, but never its records.
+  const computed = crc32cOfReceived(covered, BATCH_HEADER_BYTES);
   const stored = crcOf(bytes, at);
   if (computed === stored) return null;
   return {

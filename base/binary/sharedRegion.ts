@@ -13,6 +13,7 @@
  */
 import { assert } from '../assert.ts';
 import { KIB } from '../units.ts';
+import { forgetCovered, newChecksumNotes } from './runningChecksums.ts';
 
 declare function structuredClone(memory: SharedArrayBuffer): SharedArrayBuffer;
 
@@ -33,6 +34,8 @@ interface Slot extends Extent {
 
 export class SharedRegion {
   readonly memory: SharedArrayBuffer;
+  /** What the threads know about the bytes that they have filled in (runningChecksums.ts). */
+  readonly checksumNotes: Int32Array;
   /** By the handle of their buffer. */
   readonly #slots = new WeakMap<ArrayBufferLike, Slot>();
   /** Free buffers, by size. */
@@ -48,6 +51,7 @@ export class SharedRegion {
   /** Pages take memory only once they are used. */
   constructor(sizeBytes: number) {
     this.memory = new SharedArrayBuffer(sizeBytes);
+    this.checksumNotes = newChecksumNotes(sizeBytes);
     this.#extents = [{ start: 0, end: sizeBytes }];
   }
 
@@ -108,6 +112,7 @@ export class SharedRegion {
   }
 
   #spare(buffer: Uint8Array): void {
+    forgetCovered(buffer);
     this.#spares.getOrInsertComputed(buffer.length, () => []).push(buffer);
     this.#looseBytes += buffer.length;
   }

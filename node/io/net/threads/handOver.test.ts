@@ -1,4 +1,5 @@
 import { afterEach, describe, expect, jest, test } from '@jest/globals';
+import { RunningChecksum } from '../../../../base/binary/runningChecksums.ts';
 import { SharedRegion } from '../../../../base/binary/sharedRegion.ts';
 import { effort } from '../../../../base/testing/effort.ts';
 import { Channel } from './channel.ts';
@@ -51,6 +52,11 @@ describe('the hand-over between the event loop and an I/O thread', () => {
     plantEarlyRelease();
     plant<[Uint8Array]>(SharedRegion.prototype, 'lend', () => false);
     expect(() => runSeeds(10)).toThrow('A client gets its own bytes');
+  });
+
+  test('catches bytes that are reported before their checksums are noted', () => {
+    plant<[number]>(RunningChecksum.prototype, 'extendTo', (extend, end) => extend(end - 1024));
+    expect(() => runSeeds(10)).toThrow('The noted checksums are right');
   });
 
   test('catches a lost credit', () => {

@@ -93,11 +93,13 @@ export class IoThreads implements BulkThreads {
     const { region, count: threadCount } = this.#options;
     const commands = newRing();
     const reports = newRing();
+    const { memory, checksumNotes } = region;
+    const data: IoWorkerData = { region: memory, checksumNotes, commands, reports, threadCount };
     // The npm package runs compiled files.
     const file = new URL(`./ioWorker${path.extname(import.meta.url)}`, import.meta.url);
     const worker = new Worker(file, {
       name: 'io',
-      workerData: { region: region.memory, commands, reports, threadCount } satisfies IoWorkerData,
+      workerData: data,
       ...withoutPreloads(),
       resourceLimits: { maxYoungGenerationSizeMb: YOUNG_HEAP_MIB },
     });

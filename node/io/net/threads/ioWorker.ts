@@ -15,7 +15,7 @@ import { ThreadEnd } from './threadEnd.ts';
 
 installSharedCopy();
 const port = assertDefined(parentPort, 'The I/O worker runs in a thread');
-const { region, commands, reports, threadCount } = workerData as IoWorkerData;
+const { region, checksumNotes, commands, reports, threadCount } = workerData as IoWorkerData;
 const network = new TcpNetwork();
 // The event loop has a share too, for the HTTP ports.
 const { slices, isMemoryShort } = crowdLimits(threadCount + 1);
@@ -29,6 +29,7 @@ const end = new ThreadEnd({
     wake: () => port.postMessage(null),
   }),
   region,
+  checksumNotes,
   clock: new RealClock(),
   connect: ({ address, material, silenceMs }, handlers) =>
     network.dial(address, handlers, material && tls.createSecureContext(material), silenceMs),

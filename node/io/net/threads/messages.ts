@@ -41,7 +41,7 @@ export const REPORT = {
   OPENED: 3,
   /** The record has the next bytes. */
   DATA: 4,
-  /** The next `a` bytes are where READ_INTO wanted them. */
+  /** The next `a` bytes are where READ_INTO wanted them, and their checksums are noted. */
   FILLED: 5,
   /** The operating system has taken everything up to position `a`. */
   SENT: 6,
@@ -87,6 +87,7 @@ export interface ClonedError {
 
 export interface IoWorkerData {
   readonly region: SharedArrayBuffer;
+  readonly checksumNotes: Int32Array;
   readonly commands: SharedArrayBuffer;
   readonly reports: SharedArrayBuffer;
   /** The threads divide the limits of handshakes among them. */

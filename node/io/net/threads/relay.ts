@@ -6,6 +6,7 @@
 import { assertDefined } from '../../../../base/assert.ts';
 import type { BufferPool } from '../../../../base/binary/bufferPool.ts';
 import { copyBytes } from '../../../../base/binary/copy.ts';
+import { RunningChecksum } from '../../../../base/binary/runningChecksums.ts';
 import { isWalrusError } from '../../../../base/errors.ts';
 import type { Clock } from '../../../../base/system/clock.ts';
 import { resetStream } from '../../../../base/system/network.ts';
@@ -23,6 +24,7 @@ const URGENT_SENT_BYTES = COPIED_BYTES_MIN / 2;
 export interface RelayLink {
   readonly channel: ThreadChannel;
   readonly region: Uint8Array;
+  readonly checksumNotes: Int32Array;
   /** For the copies of bytes that are not in the region. */
   readonly buffers: BufferPool;
   readonly clock: Pick<Clock, 'defer'>;
@@ -33,6 +35,12 @@ export interface RelayLink {
   forget(id: number): void;
 }
 
+/** What is still empty of the buffer that the event loop has lent. */
+interface Target {
+  readonly bytes: Uint8Array;
+  readonly checksum: RunningChecksum;
+}
+
 export class Relay implements StreamHandlers {
   readonly #id: number;
   readonly #link: RelayLink;
@@ -40,8 +48,7 @@ export class Relay implements StreamHandlers {
   #readBytes = 0;
   /** The position up to which it may read. */
   #limit = FIRST_CREDIT_BYTES;
-  /** What is still empty of the buffer that the event loop has lent. */
-  #target: Uint8Array | null = null;
+  #target: Target | null = null;
   /** What it has put into that buffer, and not reported. */
   #filledBytes = 0;
   #sentBytes = 0;
@@ -67,8 +74,7 @@ export class Relay implements StreamHandlers {
         break;
       case COMMAND.READ_INTO:
         // What it has read from position `a` on is in the channel, and the owner copies that.
-        if (a + c > this.#readBytes)
-          this.#target = this.#link.region.subarray(b + this.#readBytes - a, b + c);
+        if (a + c > this.#readBytes) this.#readInto(b + this.#readBytes - a, b + c);
         break;
       case COMMAND.WRITE:
         this.#writeCopy(bytes);
@@ -147,13 +153,20 @@ export class Relay implements StreamHandlers {
     return assertDefined(this.#socket, 'A relay has its stream before it is used');
   }
 
+  #readInto(start: number, end: number): void {
+    const { region, checksumNotes } = this.#link;
+    const checksum = new RunningChecksum(region, checksumNotes, start);
+    this.#target = { bytes: region.subarray(start, end), checksum };
+  }
+
   /** @returns the bytes that lie behind the lent buffer. */
-  #fill(target: Uint8Array, chunk: Uint8Array): Uint8Array {
+  #fill({ bytes: target, checksum }: Target, chunk: Uint8Array): Uint8Array {
     const length = Math.min(chunk.length, target.length);
     // The sockets of Node.js cannot read into shared memory themselves.
     copyBytes(target, length < chunk.length ? chunk.subarray(0, length) : chunk);
+    checksum.extendTo(target.byteOffset + length);
     this.#filledBytes += length;
-    this.#target = length < target.length ? target.subarray(length) : null;
+    this.#target = length < target.length ? { bytes: target.subarray(length), checksum } : null;
     // The owner can do nothing with a part of a frame, except to see that it is arriving.
     if (this.#target === null) this.reportFilled();
     else this.#link.planProgress(this);

@@ -19,6 +19,7 @@ const FREE_BYTES_MAX = 2 * MIB;
 export interface ThreadEndOptions {
   readonly channel: ThreadChannel;
   readonly region: SharedArrayBuffer;
+  readonly checksumNotes: Int32Array;
   readonly clock: Pick<Clock, 'defer' | 'setTimer'>;
   connect(dial: Dial, handlers: ConnectHandlers): ByteStream;
   /** Called after all earlier commands have had their effect. */
@@ -28,6 +29,7 @@ export interface ThreadEndOptions {
 export class ThreadEnd implements RelayLink {
   readonly channel: ThreadChannel;
   readonly region: Uint8Array;
+  readonly checksumNotes: Int32Array;
   readonly buffers = new BufferPool({ maxFreeBytes: FREE_BYTES_MAX });
   readonly clock: ThreadEndOptions['clock'];
   readonly #options: ThreadEndOptions;
@@ -43,6 +45,7 @@ export class ThreadEnd implements RelayLink {
     this.#options = options;
     this.channel = options.channel;
     this.region = new Uint8Array(options.region);
+    this.checksumNotes = options.checksumNotes;
     this.clock = options.clock;
   }
 

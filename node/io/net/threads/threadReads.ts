@@ -5,6 +5,7 @@
  * the owner's buffer, which is lent to the thread until that many bytes have arrived.
  */
 import { assert, assertDefined } from '../../../../base/assert.ts';
+import { noteCovered } from '../../../../base/binary/runningChecksums.ts';
 import type { StreamHandlers } from '../../../../base/system/network.ts';
 import { KIB } from '../../../../base/units.ts';
 import { COMMAND, FIRST_CREDIT_BYTES } from './messages.ts';
@@ -17,6 +18,14 @@ import type { WriteLink } from './threadWrites.ts';
 const WINDOW_BYTES_MIN = 32 * KIB;
 export const WINDOW_BYTES_MAX = 256 * KIB;
 
+/** The owner's buffer for the bytes from position `start` on. */
+interface Loan {
+  readonly start: number;
+  readonly bytes: Uint8Array;
+  /** Where in it the thread has begun to fill. */
+  filledFrom?: number;
+}
+
 export class ThreadReads {
   readonly #id: number;
   readonly #link: Pick<WriteLink, 'channel' | 'region'>;
@@ -24,8 +33,7 @@ export class ThreadReads {
   /** The position up to which the thread may read. */
   #limit = FIRST_CREDIT_BYTES;
   #windowBytes = WINDOW_BYTES_MIN;
-  /** The owner's buffer for the bytes from position `start` on. */
-  #loan: { readonly start: number; readonly bytes: Uint8Array } | null = null;
+  #loan: Loan | null = null;
 
   constructor(id: number, link: Pick<WriteLink, 'channel' | 'region'>) {
     this.#id = id;
@@ -57,9 +65,12 @@ export class ThreadReads {
 
   /** Returns the next bytes, which the thread has put into the owner's buffer. */
   takeFilled(length: number): Uint8Array {
-    const { start, bytes } = assertDefined(this.#loan, 'A thread fills only a lent buffer');
+    const loan = assertDefined(this.#loan, 'A thread fills only a lent buffer');
     assert(length <= this.#lentBytes, 'A thread stays within a lent buffer');
+    const { start, bytes } = loan;
     const at = this.#arrivedBytes - start;
+    loan.filledFrom ??= at;
+    noteCovered(bytes.subarray(loan.filledFrom, at + length), this.#link.region.checksumNotes);
     this.noteArrived(length);
     return bytes.subarray(at, at + length);
   }

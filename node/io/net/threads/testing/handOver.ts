@@ -6,6 +6,8 @@
  */
 import { assert } from '../../../../../base/assert.ts';
 import { BufferPool } from '../../../../../base/binary/bufferPool.ts';
+import { crc32c } from '../../../../../base/binary/crc32c.ts';
+import { crc32cOfReceived } from '../../../../../base/binary/runningChecksums.ts';
 import { SharedRegion } from '../../../../../base/binary/sharedRegion.ts';
 import type { ByteStream, StreamHandlers } from '../../../../../base/system/network.ts';
 import { SeededRandom, between } from '../../../../../base/system/random.ts';
@@ -223,6 +225,8 @@ class Echo implements StreamHandlers {
 
   #echo(frame: Uint8Array): void {
     const { pool, random } = this.#world;
+    const batch = frame.subarray(between(random, 0, frame.length), between(random, 0, MIB));
+    assert(crc32cOfReceived(batch, 0) === crc32c(batch), 'The noted checksums are right');
     const length = FRAME_HEADER_BYTES + frame.length;
     const isPooled = between(random, 0, 2) > 0;
     const buffer = isPooled ? pool.takeBriefly(length) : new Uint8Array(length);
@@ -258,6 +262,7 @@ function connectEnds(world: World, region: SharedRegion, owners: Map<string, Ech
   const thread: ThreadEnd = new ThreadEnd({
     channel: new Channel({ outgoing: reports, incoming: commands, wake: wakeLoop }),
     region: region.memory,
+    checksumNotes: region.checksumNotes,
     clock,
     connect: fail,
     onStop: fail,
