@@ -108,6 +108,12 @@ export default {
       { path: '^node/embedded/' },
     ),
     rule(
+      'libraries-use-no-ffi',
+      'node:ffi is experimental, so only a node loads it.',
+      { path: '^(client|node/io/embedded)/index\\.ts$' },
+      { path: '^node/io/process/linuxCalls\\.ts$', reachable: true },
+    ),
+    rule(
       'cli-uses-the-client',
       'cli imports client and base, the entry and settings of the node, its memory limit, its lock of a folder and its offline tools, the entries of the operator, and what the admin API says.',
       { path: '^cli/', pathNot: TESTS },
@@ -198,6 +204,7 @@ export default {
     ),
   ],
   options: {
+    builtInModules: { add: ['ffi'] },
     doNotFollow: { path: 'node_modules' },
     exclude: { path: '^(dist|scripts/site/node_modules|node_modules/\\.cache)/' },
     tsConfig: { fileName: 'tsconfig.json' },

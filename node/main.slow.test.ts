@@ -63,7 +63,6 @@ test('a node hands over, sends clients away, closes its disk, and then its other
     'closing the object stores',
     'ending compaction',
     'ending recompression',
-    'ending the reading thread',
     'closing the peer port',
     'closing the http port',
     'closing connections',

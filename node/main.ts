@@ -28,7 +28,6 @@ import { ClientPorts } from './io/net/clientPorts.ts';
 import { realClientServer } from './io/net/realClientServer.ts';
 import { CompactorThread } from './io/threads/compactorThread.ts';
 import { RecompressorThread } from './io/threads/recompressorThread.ts';
-import { UnpackerThread } from './io/threads/unpackerThread.ts';
 import { ConsoleLogger } from './io/logs/consoleLogger.ts';
 import { openHttpPort } from './io/http/nodeHttpPort.ts';
 import type { Check, RunningHttpServer } from './io/http/httpServer.ts';
@@ -134,7 +133,6 @@ class NodeProcess implements RunningNode, AdminNode {
   readonly #compactor: CompactorThread;
   readonly #stores: RealStores;
   readonly #recompressor: RecompressorThread;
-  readonly #unpacker: UnpackerThread;
   readonly #schemas: SchemaRegistry;
   #peerAddress = '';
   #node: WalrusNode | null = null;
@@ -195,7 +193,6 @@ class NodeProcess implements RunningNode, AdminNode {
       }),
     });
     stops.defer('closing the peer port', () => this.#transport.stop());
-    this.#unpacker = stops.add('ending the reading thread', new UnpackerThread(logger));
     this.#recompressor = stops.add('ending recompression', new RecompressorThread(logger));
     this.#compactor = stops.add('ending compaction', new CompactorThread(clock));
     this.#stores = stops.add('closing the object stores', new RealStores(settings, clock));
@@ -349,7 +346,6 @@ class NodeProcess implements RunningNode, AdminNode {
         metrics: this.#metrics,
         buffers: this.#buffers,
         compactor: this.#compactor,
-        unpacker: this.#unpacker,
         openStore: this.#stores.open,
         heapBytes: heapBytes(),
         cpuMs,

@@ -282,12 +282,11 @@ export class WalrusNode {
   }
 
   #openStorage(): Promise<Engine> {
-    const { clock, disk, logger, random, unpacker, buffers } = this.#world;
-    const { nodeId, clusterId, directWrites, preparedBytesMin } = this.#options;
-    const preparedReads = { unpacker, bytesMin: preparedBytesMin };
+    const { clock, disk, logger, random, buffers } = this.#world;
+    const { nodeId, clusterId, directWrites } = this.#options;
     const expected = clusterId === '' ? { nodeId } : { nodeId, clusterId };
     const queue = disk.openQueue(clock);
-    const options = { disk, queue, clock, random, logger, expected, directWrites, preparedReads };
+    const options = { disk, queue, clock, random, logger, expected, directWrites };
     return this.opening.open({ ...options, region: buffers.region }, () => this.#throwIfStopped());
   }
 

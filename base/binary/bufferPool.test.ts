@@ -69,16 +69,3 @@ describe('SharedBytes', () => {
     expect(() => shared.retain()).toThrow('Bytes are shared while somebody has them');
   });
 });
-
-test('buffers that move between threads are reused apart, within half of the bound', () => {
-  const pool = new BufferPool({ maxFreeBytes: 300_000 });
-  const usual = pool.take(60_000);
-  pool.give(usual);
-  const movable = [1, 2, 3].map(() => pool.takeMovable(60_000));
-  expect(movable.includes(usual)).toBe(false);
-  for (const buffer of movable) pool.giveMovable(buffer);
-  expect(pool.freeBytes).toBe(3 * usual.length);
-  expect(pool.take(60_000)).toBe(usual);
-  expect(movable.includes(pool.take(60_000))).toBe(false);
-  expect(pool.takeMovable(60_000)).toBe(movable[1]);
-});

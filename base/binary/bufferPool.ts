@@ -37,13 +37,13 @@ const SMALL_CLASS_BYTES = [1, 2, 4, 8, 16, 32].map((size) => size * KIB);
 const SMALL_CLASS_SHARE = 1 / 16;
 /** Rounding up less than this would multiply the memory of a backlog. */
 const SMALL_BYTES_MIN = 256;
-/** The share of the pool's bound that the buffers of `takeMovable` may have. */
-const MOVABLE_SHARE = 1 / 2;
 const POISON = 0xdb;
 
 /** Gives a buffer of at least a size. */
 export interface BufferSource {
   take(sizeBytes: number): Uint8Array;
+  /** Takes back a buffer that has not been used after all. */
+  give?(buffer: Uint8Array): void;
 }
 
 /** New ones, in their exact size, for the garbage collector. */
@@ -65,7 +65,6 @@ export class BufferPool implements BufferSource {
   readonly #options: BufferPoolOptions;
   readonly #free: Uint8Array[][] = CLASS_BYTES.map(() => []);
   readonly #freeSmall: Uint8Array[][] = SMALL_CLASS_BYTES.map(() => []);
-  readonly #freeMovable: Uint8Array[][] = CLASS_BYTES.map(() => []);
   #freeBytes = 0;
 
   constructor(options: BufferPoolOptions) {
@@ -94,17 +93,6 @@ export class BufferPool implements BufferSource {
     return this.#reuse(this.#freeSmall[index], SMALL_CLASS_BYTES[index] ?? sizeBytes);
   }
 
-  /**
-   * As `take`, for a buffer that is moved to another thread and back. That empties all its earlier
-   * views, whose lengths other users still count on, so these buffers are kept apart. One of
-   * the shared region needs no move.
-   */
-  takeMovable(sizeBytes: number): Uint8Array {
-    if (sizeBytes < POOLED_BYTES_MIN) return new Uint8Array(sizeBytes);
-    const index = CLASS_BYTES.findIndex((bytes) => bytes >= sizeBytes);
-    return this.#reuse(this.#freeMovable[index], CLASS_BYTES[index] ?? sizeBytes);
-  }
-
   #reuse(free: Uint8Array[] | undefined, sizeBytes: number, isShared = true): Uint8Array {
     const shared = free === undefined || !isShared ? null : this.region?.take(sizeBytes);
     if (shared) return shared;
@@ -123,13 +111,6 @@ export class BufferPool implements BufferSource {
     const smallBytesMax = SMALL_CLASS_SHARE * this.#options.maxFreeBytes;
     const isFull = isSmall && (free?.length ?? 0) * length >= smallBytesMax;
     this.#keep(buffer, isFull ? undefined : free);
-  }
-
-  /** As `give`, for a buffer of `takeMovable`. */
-  giveMovable(buffer: Uint8Array): void {
-    const keptBytes = this.#freeMovable.flat().reduce((sum, { length }) => sum + length, 0);
-    const isFull = keptBytes + buffer.length > MOVABLE_SHARE * this.#options.maxFreeBytes;
-    this.#keep(buffer, isFull ? undefined : this.#freeMovable[CLASS_BYTES.indexOf(buffer.length)]);
   }
 
   #keep(buffer: Uint8Array, free: Uint8Array[] | undefined): void {

@@ -56,7 +56,12 @@ export interface DiskFile {
    * file).
    */
   read(into: Uint8Array, position: number): number;
-  /** The same without blocking the event loop, for reads that may miss the page cache. */
+  /**
+   * Fills `into` from the page cache, and never waits for the device.
+   * @returns false if any of the bytes is not there, or if the system cannot tell.
+   */
+  readCached?(into: Uint8Array, position: number): boolean;
+  /** As `read`, without blocking the event loop, for reads that may miss the page cache. */
   readAsync(into: Uint8Array, position: number): Promise<number>;
   /** Makes every earlier write durable (fdatasync), blocking. */
   sync(): void;

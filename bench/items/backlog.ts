@@ -22,7 +22,7 @@ const BATCHES_PER_PARTITION = 5800;
 const RECORDS_PER_BATCH = 32;
 const RECORD_BYTES = 500;
 const WRITERS_PER_LEADER = 16;
-/** After this, Walrus no longer counts on the page cache for what it has written. */
+/** Until the writes have ended, also those of spare members. */
 const SETTLE_MS = 11_000;
 const LEADER_POLL_MS = 500;
 const LEADER_POLLS_MAX = 120;

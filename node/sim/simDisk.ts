@@ -123,7 +123,7 @@ export class SimDisk implements Disk {
     this.#random = options.random;
     this.#clock = options.clock;
     this.isCached = options.isCold !== true;
-    this.pageCache = this.isCached ? null : new SimPageCache();
+    this.pageCache = this.isCached ? null : new SimPageCache(options.clock);
     this.observe = options.observe ?? ((): void => undefined);
     this.faults = { ...CRASH_ONLY, ...options.faults };
   }

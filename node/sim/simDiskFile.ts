@@ -78,6 +78,12 @@ export class SimDiskFile implements DiskFile {
     return count;
   }
 
+  readCached(into: Uint8Array, position: number): boolean {
+    this.#check();
+    if (this.#disk.pageCache?.admits(this.#file, position, into.length) !== true) return false;
+    return this.read(into, position) === into.length;
+  }
+
   readAsync(into: Uint8Array, position: number): Promise<number> {
     this.#check();
     this.#disk.counts.reads += 1;

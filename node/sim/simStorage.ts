@@ -10,7 +10,7 @@ import type { StreamRules } from '../storage/write/streamWriter.ts';
 
 export interface SimStorage extends Pick<
   WalrusNodeOptions,
-  'journal' | 'directWrites' | 'erasure' | 'preparedBytesMin'
+  'journal' | 'directWrites' | 'erasure'
 > {
   /** What producers add to each batch, as the key of its first record. */
   readonly paddingBytes: number;
@@ -39,7 +39,6 @@ export const SIM_STORAGE = {
     erasure: ERASURE,
     paddingBytes: 0,
     isCold: true,
-    preparedBytesMin: 256,
   },
   direct: {
     journal: JOURNAL,
@@ -47,6 +46,5 @@ export const SIM_STORAGE = {
     erasure: ERASURE,
     paddingBytes: 4 * KIB,
     isCold: true,
-    preparedBytesMin: 256,
   },
 } as const satisfies Record<string, SimStorage>;

@@ -64,8 +64,6 @@ export interface WalrusNodeOptions {
   readonly space: SpaceMarks;
   /** Whether streams that nobody reads may bypass the page cache. */
   readonly directWrites: boolean | StreamRules;
-  /** The smallest read of old records that threads prepare. Default: 128 KiB. */
-  readonly preparedBytesMin?: number;
   readonly journal: JournalSettings;
   /** Default: `ERASURE_TIMING`. */
   readonly erasure?: ErasureTiming;

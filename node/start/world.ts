@@ -7,7 +7,6 @@ import type { PeerTransport } from '../../base/system/network.ts';
 import type { OpenStore } from '../../base/system/objectStore.ts';
 import type { Random } from '../../base/system/random.ts';
 import type { CompactorPort } from '../compaction/compactor.ts';
-import type { Unpacker } from '../storage/read/batchUnpacker.ts';
 import type { Metrics } from '../metrics/metrics.ts';
 
 /** The environment that a node runs on. */
@@ -22,8 +21,6 @@ export interface World {
   readonly buffers: BufferPool;
   /** Where compaction decodes and filters records. */
   readonly compactor: CompactorPort;
-  /** Verifies old records for fetches. Default: the node's own thread. */
-  readonly unpacker?: Unpacker;
   readonly openStore: OpenStore;
   /** The limit of the heap, if there is one. */
   readonly heapBytes?: number | undefined;

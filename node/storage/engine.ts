@@ -147,7 +147,7 @@ export class Engine implements StorageEngine {
     const commit = new GroupCommit({ queue, catalog, journal, clock, sync, replicaRecords });
     commit.onHealthChange = (health) => this.#onHealthChange(health);
     this.scrubFile = new ScrubFile(disk, commit, checkpoint);
-    const deviceReads = new DeviceReads(arenas, commit.syncTimes, options);
+    const deviceReads = new DeviceReads(arenas, options);
     this.#context = {
       arenas,
       allocator,

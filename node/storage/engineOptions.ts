@@ -6,7 +6,6 @@ import type { DiskQueue } from '../../base/system/diskQueue.ts';
 import type { SharedDisk } from './space/arenaSet.ts';
 import type { BootOptions } from './identity/boot.ts';
 import type { CatalogState } from './catalog/catalog.ts';
-import type { PreparedReadOptions } from './read/preparedReads.ts';
 import type { StreamRules } from './write/streamWriter.ts';
 
 /** How many of its replicas a start has opened. */
@@ -38,8 +37,6 @@ export interface OpenStorageOptions extends BootOptions {
   readonly directWrites?: boolean | StreamRules;
   /** Memory that the queue's thread shares, for the staged bytes. */
   readonly region?: SharedRegion | null;
-  /** How a fetch's large reads of old records are made off the event loop. */
-  readonly preparedReads?: PreparedReadOptions | undefined;
   /**
    * Opens the disk even if its journal is damaged, and calls this. Replicas may then lack their
    * last records without showing damage, so such a disk must not serve its cluster again.

@@ -123,3 +123,9 @@ export function arenaPath(number: number): string {
 export function arenaName(number: number): string {
   return `arena-${String(number).padStart(5, '0')}`;
 }
+
+/** Addresses in the arenas. */
+export interface ByteRange {
+  readonly address: number;
+  readonly end: number;
+}

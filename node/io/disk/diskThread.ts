@@ -10,7 +10,7 @@ import { Worker } from 'node:worker_threads';
 import { assert, assertDefined } from '../../../base/assert.ts';
 import type { SharedRegion } from '../../../base/binary/sharedRegion.ts';
 import { messageOf, WalrusError } from '../../../base/errors.ts';
-import { PAGE_BYTES } from '../../../base/system/disk.ts';
+import { PAGE_BYTES, type DiskFile } from '../../../base/system/disk.ts';
 import { bytesOfWrite } from '../../../base/system/diskQueue.ts';
 import type {
   CommitCallback,
@@ -38,6 +38,7 @@ import type {
   RoundReport,
 } from './diskMessages.ts';
 import { RealDisk, RealFile } from './realDisk.ts';
+import { readCached } from '../process/linuxCalls.ts';
 import { withoutPreloads } from '../threads/threadOptions.ts';
 
 /** The bounds of a round. Only the part of the window that has been used takes memory. */
@@ -59,6 +60,13 @@ interface Commit {
   sentBytes: number;
 }
 
+/** A file of a node. Those of the embedded engine do without `node:ffi`. */
+class NodeFile extends RealFile {
+  readCached(into: Uint8Array, position: number): boolean {
+    return readCached(this.descriptor, into, position);
+  }
+}
+
 /** The disk of a node: each of its queues is a thread. */
 export class ThreadedDisk extends RealDisk {
   readonly #directory: string;
@@ -68,6 +76,10 @@ export class ThreadedDisk extends RealDisk {
     super(root);
     this.#region = region;
     this.#directory = path.resolve(root);
+  }
+
+  protected override fileOf(full: string, fd: number): DiskFile {
+    return new NodeFile(full, fd);
   }
 
   openQueue(): DiskQueue {
@@ -302,7 +314,7 @@ class DiskThread implements DiskQueue {
       const result = others[other];
       other += 1;
       if (operation.kind === 'open' && typeof result === 'number')
-        operation.file = new RealFile(path.join(this.#root, operation.path), result);
+        operation.file = new NodeFile(path.join(this.#root, operation.path), result);
       else Object.assign(operation, result);
     }
   }

@@ -40,6 +40,7 @@ export class RealFile implements DiskFile {
 
   /** Descriptors belong to the process, so another thread can take this file over. */
   get descriptor(): number {
+    this.#assertOpen();
     return this.#fd;
   }
 
@@ -236,10 +237,12 @@ export class RealDisk implements Disk {
 
   #openWith(relative: string, flags: number, verb: string): DiskFile {
     const full = this.#resolve(relative);
-    return new RealFile(
-      full,
-      guarded(verb, full, () => openWithoutAccessTime(full, flags)),
-    );
+    const fd = guarded(verb, full, () => openWithoutAccessTime(full, flags));
+    return this.fileOf(full, fd);
+  }
+
+  protected fileOf(full: string, fd: number): DiskFile {
+    return new RealFile(full, fd);
   }
 
   rename(from: string, to: string): void {

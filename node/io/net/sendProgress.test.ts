@@ -2,10 +2,11 @@ import { expect, test } from '@jest/globals';
 import { once } from 'node:events';
 import net from 'node:net';
 import process from 'node:process';
+import { setImmediate } from 'node:timers/promises';
 import tls from 'node:tls';
 import { makeCertificate } from '../../../base/testing/certificates.ts';
 import { MIB } from '../../../base/units.ts';
-import { SendProgress, lookUpSendQueues } from './sendProgress.ts';
+import { sendProgressOf } from './sendProgress.ts';
 import { transportCounters } from './socketShortcuts.ts';
 
 async function connected(isEncrypted: boolean) {
@@ -26,16 +27,14 @@ async function connected(isEncrypted: boolean) {
 test.each([false, true])('sees progress within one write (TLS: %s)', async (isEncrypted) => {
   const { client, socket } = await connected(isEncrypted);
   try {
-    const progress = new SendProgress(socket);
     socket.write(new Uint8Array(64 * MIB));
     await once(client, 'readable');
-    await lookUpSendQueues();
-    const before = progress.read();
+    const before = sendProgressOf(socket);
     const isQueueKnown = before < transportCounters(socket).writtenBytes;
     expect(isQueueKnown).toBe(process.platform === 'linux');
-    while (progress.read() <= before) {
+    while (sendProgressOf(socket) <= before) {
       client.read();
-      await lookUpSendQueues();
+      await setImmediate();
     }
     expect(socket.writableLength).toBe(64 * MIB);
   } finally {

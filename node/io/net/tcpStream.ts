@@ -20,7 +20,7 @@ import { errnoOf } from '../process/errno.ts';
 import { afterCallback } from '../process/realClock.ts';
 import type { ReadTurns } from './readTurns.ts';
 import { resetSocket } from './resetSocket.ts';
-import { SendProgress } from './sendProgress.ts';
+import { sendProgressOf } from './sendProgress.ts';
 import { DirectWriter, transportCounters } from './socketShortcuts.ts';
 
 /** Smaller parts are copied together. */
@@ -67,7 +67,6 @@ export class TcpStream implements ManagedStream {
   readonly refusal: WalrusError | null;
   #socket: net.Socket | undefined;
   #direct: DirectWriter | undefined;
-  #progress: SendProgress | undefined;
   #handlers: StreamHandlers | undefined;
   #parts: Uint8Array[] = [];
   #partBytes = 0;
@@ -188,7 +187,7 @@ export class TcpStream implements ManagedStream {
   }
 
   sendProgress(): number {
-    return (this.#progress ??= new SendProgress(this.#open())).read();
+    return sendProgressOf(this.#open());
   }
 
   receiveProgress(): number {

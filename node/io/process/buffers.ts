@@ -57,11 +57,6 @@ class LimitedPool extends BufferPool {
     return super.takeBriefly(sizeBytes);
   }
 
-  override takeMovable(sizeBytes: number): Uint8Array {
-    this.#check();
-    return super.takeMovable(sizeBytes);
-  }
-
   #check(): void {
     if (performance.now() - this.#checkedMs >= CHECK_INTERVAL_MS) {
       if (process.memoryUsage.rss() > TIGHT_SHARE * this.#limitBytes) this.#collectIfGrown();

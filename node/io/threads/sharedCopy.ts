@@ -1,5 +1,4 @@
 /** Makes copies into and out of shared memory as fast as any other (base/binary/copy.ts). */
-import { isArrayBuffer } from 'node:util/types';
 import { installCopy } from '../../../base/binary/copy.ts';
 
 interface Fillable {
@@ -14,9 +13,4 @@ function copyByFill(target: Uint8Array, source: Uint8Array, at: number): void {
 /** Each thread that touches shared buffers calls this first. */
 export function installSharedCopy(): void {
   installCopy(copyByFill);
-}
-
-/** What a message with these bytes transfers: nothing, if their memory is shared. */
-export function movedWith({ buffer }: Uint8Array): ArrayBuffer[] {
-  return isArrayBuffer(buffer) ? [buffer] : [];
 }

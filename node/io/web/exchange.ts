@@ -3,7 +3,7 @@ import type { Request, Response } from 'express';
 import { WalrusError } from '../../../base/errors.ts';
 import { KIB } from '../../../base/units.ts';
 import type { Exchange } from '../../frontends/http/exchange.ts';
-import { SendProgress } from '../net/sendProgress.ts';
+import { sendProgressOf } from '../net/sendProgress.ts';
 import type { Sender } from './proxies.ts';
 
 /** A path on the same host, so a client that sends one misleads only itself. */
@@ -19,13 +19,12 @@ const TLS_RECORD_BYTES = 16 * KIB;
 /** @param request - Of a router that is mounted at the API's path. */
 export function exchangeOf(request: Request, response: Response, sender: Sender): Exchange {
   const { socket } = request;
-  const progress = new SendProgress(socket);
   return {
     method: request.method,
     url: request.url,
     basePath: basePathOf(request),
     ...sender,
-    sendProgress: () => progress.read(),
+    sendProgress: () => sendProgressOf(socket),
     header: (name) => request.get(name),
     async *body() {
       try {

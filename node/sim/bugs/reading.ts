@@ -95,21 +95,6 @@ export const READING_BUGS: readonly PlantedBug[] = [
     ],
   },
   {
-    name: 'PreparedOnTheLoop',
-    focus: 'directWrites',
-    rule: 'disk queue',
-    what: 'the event loop fills the buffer of a prepared read',
-    foundBy: ['LoopNeverWaits'],
-    seeds: 20,
-    changes: [
-      {
-        file: 'node/storage/read/pageLoader.ts',
-        find: 'await this.#arenas.readAside(into.subarray(at, at + end - address), address);',
-        replace: 'this.#arenas.readStored(into.subarray(at, at + end - address), address);',
-      },
-    ],
-  },
-  {
     name: 'SeekOutlivesReplica',
     focus: 'vanishingReplicas',
     rule: 'S3',
@@ -118,17 +103,6 @@ export const READING_BUGS: readonly PlantedBug[] = [
     seeds: 10,
     changes: [
       { file: 'node/storage/read/pageLoader.ts', find: ' || log.isDiscarded', replace: '' },
-    ],
-  },
-  {
-    name: 'PreparedReadOutlivesReplica',
-    focus: 'vanishingReplicas',
-    rule: 'S3',
-    what: 'what a thread has read of one replica is served for another',
-    foundBy: ['SameBytes'],
-    seeds: 10,
-    changes: [
-      { file: 'node/storage/read/preparedReads.ts', find: ' && read.log === log', replace: '' },
     ],
   },
   {

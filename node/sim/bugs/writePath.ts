@@ -247,9 +247,9 @@ export const WRITE_PATH_BUGS: readonly PlantedBug[] = [
     seeds: 20,
     changes: [
       {
-        file: 'node/storage/read/deviceReads.ts',
-        find: 'this.#isWalkCached = isStartRecent &&',
-        replace: 'this.#isWalkCached =',
+        file: 'node/storage/space/arenaSet.ts',
+        find: 'if (!this.guard.hasJustLoaded({ address, end })) return false;',
+        replace: '',
       },
     ],
   },

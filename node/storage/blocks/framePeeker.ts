@@ -88,9 +88,9 @@ export class FramePeeker {
     return address - this.#start;
   }
 
-  /** An embedded store reads on in order, so the first frame of a walk is mostly the wanted one. */
+  /** Most readers continue where they ended, so the first frame of a walk is mostly the wanted one. */
   #sliceBytes(need: number): number {
-    return this.#arenas.shared && this.#start < 0 ? need : SLICE_BYTES;
+    return this.#start < 0 ? need : SLICE_BYTES;
   }
 
   #read(address: number, length: number): void {

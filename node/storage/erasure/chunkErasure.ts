@@ -15,10 +15,9 @@ import { ZEROS } from '../space/arenaSet.ts';
 import { decodeBlockStart } from '../blocks/blockCheck.ts';
 import { BLOCK_DATA_START, type BlockHeader } from '../blocks/blockHeader.ts';
 import { decodeFrame, FRAME_PEEK_BYTES, newFrame } from '../blocks/frame.ts';
-import { blockBytes } from '../geometry.ts';
+import { blockBytes, type ByteRange } from '../geometry.ts';
 import type { StoredReplica } from '../replica/replica.ts';
 import type { BlockRef, ReplicaRecord } from '../catalog/replicaRecord.ts';
-import type { ByteRange } from '../read/seek.ts';
 import type { StorageContext } from '../storageContext.ts';
 
 /** A slice is part of a group, so appends wait for it. */

@@ -1,8 +1,7 @@
 /**
  * Turns slices of blocks into whole, verified batches, by removing the frame headers in place. A
  * large read is verified at once, against the checksum that follows from those of its batches. That
- * finds the same damage in under half the time. This touches only its buffer, so any thread can
- * run it.
+ * finds the same damage in under half the time.
  */
 import { moveToFront } from '../../../base/binary/copy.ts';
 import { combineCrc32c, crc32c, portableCrc32c } from '../../../base/binary/crc32c.ts';
@@ -17,7 +16,7 @@ import {
 } from '../blocks/frame.ts';
 
 /** A part of a block that begins with a frame. */
-export interface Slice {
+interface Slice {
   readonly epoch: BlockEpoch;
   /** The size of the block. */
   readonly capacity: number;
@@ -115,44 +114,4 @@ export class BatchUnpacker {
     this.problem = problem;
     this.isDone = true;
   }
-}
-
-/** Consecutive slices of a log, which fill a buffer from its start without gaps. */
-export interface UnpackJob extends Offsets {
-  readonly buffer: Uint8Array;
-  readonly slices: readonly Slice[];
-}
-
-/** The verified batches at the start of a buffer. */
-export interface Unpacked {
-  /** The memory of the job's buffer, whose own view may be detached. */
-  readonly buffer: Uint8Array;
-  /** 0 if there are none. That proves no damage: the blocks may have been reused. */
-  readonly length: number;
-  readonly nextOffset: number;
-  /** Where the last one ends: the index of its slice, and the position in that block. */
-  readonly sliceIndex: number;
-  readonly position: number;
-}
-
-/** Runs `unpackSlices` elsewhere. */
-export interface Unpacker {
-  /** Takes over the job's buffer. Resolves with null if that is lost, and never rejects. */
-  unpack(job: UnpackJob): Promise<Unpacked | null>;
-}
-
-/** Unpacks batches up to the first one that is incomplete, or has no valid frame. */
-export function unpackSlices(job: UnpackJob): Unpacked {
-  const { buffer, slices } = job;
-  const unpacker = new BatchUnpacker(buffer, job, true);
-  const end = { sliceIndex: 0, position: 0 };
-  let start = 0;
-  for (const [sliceIndex, slice] of slices.entries()) {
-    const takenBytes = unpacker.take(slice, start);
-    if (takenBytes > 0) Object.assign(end, { sliceIndex, position: slice.position + takenBytes });
-    if (takenBytes < slice.length) break;
-    start += slice.length;
-  }
-  const length = unpacker.isIntact() ? unpacker.length : 0;
-  return { buffer, length, nextOffset: unpacker.nextOffset, ...end };
 }

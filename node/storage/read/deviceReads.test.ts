@@ -2,7 +2,6 @@ import { expect, jest, test } from '@jest/globals';
 import type { DiskFile } from '../../../base/system/disk.ts';
 import { WalrusError } from '../../../base/errors.ts';
 import { KIB, MIB, offset } from '../../../base/units.ts';
-import { ArenaSet } from '../space/arenaSet.ts';
 import { Loading } from './deviceReads.ts';
 import { QUEUED_BYTES_MAX } from './pageLoader.ts';
 import { makeBatch } from '../testing/batches.ts';
@@ -10,6 +9,12 @@ import { LEADER, StorageWorld } from '../testing/storageWorld.ts';
 
 const PAGE_BYTES = 4 * KIB;
 const BATCH_COUNT = 240;
+
+function pagesOf(position: number, length: number): number[] {
+  const first = Math.floor(position / PAGE_BYTES);
+  const count = Math.ceil((position + length) / PAGE_BYTES) - first;
+  return Array.from({ length: count }, (_, at) => first + at);
+}
 
 /** A log of 24 MB on a disk whose page cache is empty after a start. */
 function coldLog() {
@@ -24,10 +29,9 @@ function coldLog() {
   /** Reads that cover this position fail. */
   const sector = { position: -1 };
   const touch = (kind: keyof typeof missed, position: number, length: number): void => {
-    for (let page = Math.floor(position / PAGE_BYTES); page * PAGE_BYTES < position + length;) {
+    for (const page of pagesOf(position, length)) {
       if (!cached.has(page)) missed[kind] += PAGE_BYTES;
       cached.add(page);
-      page += 1;
     }
   };
   const open = world.disk.open.bind(world.disk);
@@ -36,6 +40,14 @@ function coldLog() {
     file.read = (into, position) => {
       touch('blocking', position, into.length);
       return read(into, position);
+    };
+    file.readCached = (into, position) =>
+      pagesOf(position, into.length).every((page) => cached.has(page)) &&
+      read(into, position) === into.length;
+    const write = file.write.bind(file);
+    file.write = (bytes, position) => {
+      write(bytes, position);
+      for (const page of pagesOf(position, bytes.length)) cached.add(page);
     };
     file.readAsync = async (into, position) => {
       await Promise.resolve();
@@ -164,29 +176,53 @@ test('a closed engine loads nothing more, and resumes no reader', async () => {
   loads.mockRestore();
 });
 
-test.each(['time', 'traffic', 'a commit that hangs'])(
-  'a record that was just written needs no load, but it does after %s',
-  (cause) => {
-    const { world, engine } = coldLog();
-    const writes = jest.spyOn(ArenaSet.prototype, 'writeOf');
-    const replica = world.create(2);
-    replica.append(makeBatch(0), LEADER);
-    world.clock.advance(100);
-    const arenas = writes.mock.contexts[0] as ArenaSet;
-    writes.mockRestore();
-    const read = () => engine.deviceReads.attempt(() => replica.read(offset(0), offset(1), MIB));
-    expect(read()).toMatchObject({ nextOffset: 1 });
-    if (cause === 'time') world.clock.advance(10_000);
-    else if (cause === 'traffic')
-      arenas.writeOf(Array<Uint8Array>(256).fill(new Uint8Array(MIB)), 0);
-    else {
-      world.disk.hangWrites();
-      world.create(3);
-      world.clock.advance(300);
-    }
-    expect(read()).toBeInstanceOf(Loading);
-  },
-);
+test('a cached record needs no load, also later and while the disk hangs, until it is evicted', () => {
+  const { world, engine, cached, missed } = coldLog();
+  const replica = world.create(2);
+  replica.append(makeBatch(0), LEADER);
+  world.clock.advance(60_000);
+  world.disk.hangWrites();
+  world.create(3);
+  world.clock.advance(1000);
+  const read = () => engine.deviceReads.attempt(() => replica.read(offset(0), offset(1), MIB));
+  expect(read()).toMatchObject({ nextOffset: 1 });
+  cached.clear();
+  expect(read()).toBeInstanceOf(Loading);
+  expect(missed.blocking).toBe(0);
+});
+
+test('a second replay of a log is never interrupted, and loads nothing', async () => {
+  const { world, engine, missed, readAll, readNow } = coldLog();
+  await readAll(0);
+  world.clock.advance(60_000);
+  const loads = jest.spyOn(engine.parts.arenas, 'readAside');
+  for (let from = 0; from < BATCH_COUNT; from += 10)
+    expect(engine.deviceReads.attempt(() => readNow(from))).toMatchObject({
+      nextOffset: from + 10,
+    });
+  expect([loads.mock.calls, missed.blocking]).toEqual([[], 0]);
+  loads.mockRestore();
+});
+
+test('a read continues with what it has if the rest is not cached, but not with a small part', async () => {
+  const { world, engine, cached, readAll } = coldLog();
+  await readAll(0);
+  world.clock.advance(60_000);
+  const log = world.log(1);
+  const isInLastBlock = (at: number): boolean =>
+    log.cursorAt(log.floorByOffset(at)!.place).blockIndex === log.record.blocks.length - 1;
+  const first = Array.from({ length: BATCH_COUNT }, (_, at) => at).findIndex(isInLastBlock);
+  for (const page of pagesOf(log.record.blocks.at(-1)!.address, MIB)) cached.delete(page);
+  const give = jest.fn();
+  const buffers = { take: (sizeBytes: number) => new Uint8Array(sizeBytes), give };
+  const read = (from: number) =>
+    engine.deviceReads.attempt(() =>
+      world.replica(1).read(offset(from), offset(1000), MIB, buffers),
+    );
+  expect(read(first - 7)).toMatchObject({ nextOffset: first });
+  expect(read(first - 2)).toBeInstanceOf(Loading);
+  expect(give).toHaveBeenCalledTimes(1);
+});
 
 test('a client overtakes background readers, which do not fill its queue, and all finish', async () => {
   const { engine, read, readNow } = coldLog();

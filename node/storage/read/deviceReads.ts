@@ -1,25 +1,20 @@
 /**
- * Keeps readers from stalling the node (docs/adr/0345). Reads are blocking calls, so they may only
- * touch pages that this process has just written or loaded. Any other read is interrupted, the
- * thread pool loads what it needs, and it starts over.
- *
- * A load only fills the page cache, so nothing has to stay valid meanwhile. The large reads of a
- * fetch are made by threads as a whole (preparedReads.ts).
+ * Keeps readers from stalling the node (docs/adr/0345). The event loop reads only what the kernel
+ * can take from the page cache. Any other read is interrupted, the thread pool loads what it needs,
+ * and it starts over. A load only fills the page cache, so nothing has to stay valid meanwhile.
  */
 import { assert } from '../../../base/assert.ts';
 import type { Clock } from '../../../base/system/clock.ts';
 import type { Disk } from '../../../base/system/disk.ts';
-import type { ArenaSet } from '../space/arenaSet.ts';
+import type { ByteRange } from '../geometry.ts';
+import type { ArenaSet, ReadGuard } from '../space/arenaSet.ts';
 import { PageLoader } from './pageLoader.ts';
 import type { Line } from './pageLoader.ts';
-import { PreparedReads, type PreparedReadOptions } from './preparedReads.ts';
-import type { ByteRange, Seek, SoughtLog } from './seek.ts';
+import type { Seek, SoughtLog } from './seek.ts';
 
-/** While a commit takes this long, a page that was evicted early could block for as long. */
-const SUSPECT_COMMIT_MS = 200;
 /**
  * A read needs up to six loads: a seek, the ends of blocks, records, a large batch. Beyond this,
- * the disk is so slow that the first ones expire before the last, and the read goes ahead.
+ * the first ones are evicted before the last has ended, and the read goes ahead.
  */
 const LOAD_COUNT_MAX = 16;
 
@@ -39,43 +34,29 @@ const INTERRUPTION = new Error('A read would wait for the device');
 /** The loads of a background reader give way to those of clients. */
 export type Reader = 'client' | 'background';
 
-/** Where a walk over frames begins, and where it is going: among recent writes, or before them. */
-export interface Walk {
-  readonly isStartRecent: boolean;
-  readonly isTargetRecent: boolean;
-}
-
 interface DeviceReadsOptions {
   readonly disk: Disk;
   readonly clock: Clock;
-  readonly preparedReads?: PreparedReadOptions | undefined;
 }
 
-export class DeviceReads {
-  readonly prepared: PreparedReads;
+export class DeviceReads implements ReadGuard {
+  readonly #arenas: ArenaSet;
   readonly #canWait: boolean;
   readonly #loader: PageLoader;
-  readonly #commits: { readonly ageMs: number };
   #isAttempting = false;
   #isOptional = false;
   #reader: Reader = 'client';
-  #isWalkCached = false;
   #isWalkUrgent = false;
+  /** What the present walk will probably read. */
+  #expected: readonly ByteRange[] = [];
   /** Resolves once the interrupted read has what it needs. */
   #loaded: Promise<unknown> = Promise.resolve();
 
-  constructor(
-    arenas: ArenaSet,
-    commits: { readonly ageMs: number },
-    { disk, clock, preparedReads = {} }: DeviceReadsOptions,
-  ) {
+  constructor(arenas: ArenaSet, { disk, clock }: DeviceReadsOptions) {
+    this.#arenas = arenas;
     this.#canWait = disk.isCached !== true;
-    this.#commits = commits;
     this.#loader = new PageLoader(arenas, clock);
-    this.prepared = new PreparedReads(arenas, this.#loader, clock, preparedReads);
-    arenas.beforeRead = (address, end) => {
-      if (this.isGuarded) this.require([{ address, end }]);
-    };
+    arenas.guard = this;
   }
 
   /**
@@ -109,51 +90,38 @@ export class DeviceReads {
     return read();
   }
 
-  /** As `PageLoader.cacheTimeMs`. */
-  get cacheTimeMs(): number {
-    return this.#loader.cacheTimeMs;
+  /**
+   * Comes before each series of reads from the arenas.
+   * @param isUrgent - It is for the records that were written last.
+   */
+  beginWalk(isUrgent: boolean): void {
+    this.#isWalkUrgent = isUrgent;
+    this.#expected = [];
   }
 
-  /** Comes before each series of reads from the arenas. */
-  beginWalk({ isStartRecent, isTargetRecent }: Walk): void {
-    this.#isWalkCached = isStartRecent && this.#commits.ageMs <= SUSPECT_COMMIT_MS;
-    this.#isWalkUrgent = isTargetRecent;
+  /** If the present walk needs a load, that covers these ranges too, so it starts over only once. */
+  expect(ranges: readonly ByteRange[]): void {
+    this.#expected = ranges;
   }
 
   get canInterrupt(): boolean {
     return this.#isAttempting && this.#canWait;
   }
 
-  /**
-   * Whether the present walk may only read loaded pages. Each read checks that, but a walk that
-   * can `require` all its ranges up front starts over only once.
-   */
-  get isGuarded(): boolean {
-    return this.canInterrupt && !this.#isWalkCached;
+  hasJustLoaded(range: ByteRange): boolean {
+    return this.#loader.has(range);
   }
 
-  /**
-   * Whether a client's read is being attempted. Prepared reads never give way, so only it has them.
-   */
-  get isClientAttempt(): boolean {
-    return this.canInterrupt && this.#reader === 'client';
-  }
-
-  /** Whether the present walk is a replay that may have its read prepared now. */
-  get mayPrepare(): boolean {
-    return this.isGuarded && !this.#isWalkUrgent && !this.#loader.isFull;
-  }
-
-  /** Interrupts a guarded walk unless these ranges have just been loaded. */
-  require(ranges: readonly ByteRange[]): void {
+  load(missed: ByteRange): never {
     const loader = this.#loader;
-    if (loader.has(ranges)) return;
     const isSkipped = this.#isOptional && loader.isFull;
+    const ranges = isSkipped ? [] : [missed, ...this.#expected];
     const line = this.#lineOf(this.#isWalkUrgent ? 'urgent' : 'usual');
-    this.interrupt(() => loader.load(isSkipped ? [] : ranges, line));
+    // A reader that is faster than the disk mostly finds what it has asked to be read ahead.
+    this.interrupt(() => loader.loadOf(missed.address) ?? loader.load(ranges, line));
   }
 
-  /** Interrupts a guarded walk, and finishes a seek in the thread pool. */
+  /** Interrupts the present attempt, and finishes a seek in the thread pool. */
   seekAside(log: SoughtLog, range: ByteRange, seek: Seek<unknown>): never {
     const loader = this.#loader;
     const isSkipped = this.#isOptional && loader.isFull;
@@ -178,10 +146,13 @@ export class DeviceReads {
     this.#loader.forget(range);
   }
 
-  /** Loads what a reader will probably want next, unless the queue is half full. */
+  /** Loads what a reader will probably want next, unless it is cached or the queue is half full. */
   readAhead(ranges: readonly ByteRange[]): void {
     const line = this.#lineOf('usual');
-    if (this.#loader.mayReadAhead(line)) void this.#loader.load(ranges, line);
+    const last = ranges.at(-1);
+    if (last === undefined || !this.#loader.mayReadAhead(line)) return;
+    if (this.#arenas.stagedFrom(last.end - 1) > 0 || this.#arenas.isCached(last.end - 1)) return;
+    void this.#loader.load(ranges, line);
   }
 
   #lineOf(clientLine: Line): Line {
@@ -191,6 +162,5 @@ export class DeviceReads {
   /** The arenas are about to be closed. */
   stop(): void {
     this.#loader.stop();
-    this.prepared.stop();
   }
 }

@@ -110,7 +110,7 @@ function responseBuffers(): ResponseBuffers {
 
 const READS: Record<string, (replica: Replica) => unknown> = {
   'a read from the middle': (replica) => hasOwnBatches(replica.read(MIDDLE, END, MIB), MIDDLE),
-  'a prepared read': (replica) =>
+  'a read for a response': (replica) =>
     hasOwnBatches(replica.read(offset(0), END, MIB, responseBuffers()), 0),
   'a scrub': (replica) => hasOwnBatches(replica.scrub(MIDDLE, MIB), MIDDLE),
   'a lookup by time': (replica) => replica.findByTime(MIDDLE),

@@ -1,13 +1,10 @@
-/**
- * Reads parts of the arenas in the thread pool: into the page cache, remembering which, or into a
- * buffer.
- */
+/** Reads parts of the arenas in the thread pool: into the page cache, or for a seek. */
 import type { Clock } from '../../../base/system/clock.ts';
 import { PAGE_BYTES } from '../../../base/system/disk.ts';
 import { KIB, MIB } from '../../../base/units.ts';
 import type { ArenaSet } from '../space/arenaSet.ts';
-import { ARENA_BYTES } from '../geometry.ts';
-import type { ByteRange, Seek, SoughtLog } from './seek.ts';
+import { ARENA_BYTES, type ByteRange } from '../geometry.ts';
+import type { Seek, SoughtLog } from './seek.ts';
 
 /** Loads are rounded to this. */
 const UNIT_BYTES = 64 * KIB;
@@ -18,10 +15,14 @@ const THREAD_COUNT = 2;
 /** Beyond this, only one read of each request is queued. */
 export const QUEUED_BYTES_MAX = 16 * MIB;
 const SEEKS_MAX = 64;
-/** A unit counts as cached for one or two generations of `cacheTimeMs`. */
-const GENERATION_MS = 10_000;
-/** Two generations fit into the page cache of a node with 1 GiB. */
-const GENERATION_BYTES = 256 * MIB;
+/**
+ * For this long after its load, a unit is read whatever the kernel says, so that every load lets
+ * its reader advance: also behind the end of a file, or with very little memory. A fetch waits
+ * 1.5 s for the last of its loads.
+ */
+const JUST_LOADED_MS = 2000;
+/** The same where the kernel denies a page that was just loaded, as on tmpfs or macOS. */
+export const UNCONFIRMED_MS = 10_000;
 /** A reader at the tail needs only the way from the last index entry. Larger loads wait in line. */
 const URGENT_UNITS_MAX = 4;
 /** While clients keep the threads busy, background work still gets one load after this many. */
@@ -36,13 +37,6 @@ interface Load extends PromiseWithResolvers<undefined> {
   isBackground: boolean;
 }
 
-/** A read whose bytes are kept. It waits among the usual loads. */
-interface BufferRead {
-  readonly into: Uint8Array;
-  readonly ranges: readonly ByteRange[];
-  readonly resolve: (isRead: boolean) => void;
-}
-
 /** Null if they cannot be read, and undefined if that says nothing about the disk. */
 type SeekBytes = Uint8Array | null | undefined;
 
@@ -54,9 +48,7 @@ interface SeekRead {
 export class PageLoader {
   readonly #arenas: ArenaSet;
   readonly #clock: Clock;
-  readonly #queue: (Load | BufferRead)[] = [];
-  /** Of the `BufferRead`s that are queued or under way. */
-  #bufferBytes = 0;
+  readonly #queue: Load[] = [];
   /** These alternate with the others, so that neither kind starves. */
   readonly #urgentQueue: Load[] = [];
   #isUrgentNext = true;
@@ -72,10 +64,9 @@ export class PageLoader {
   readonly #pending = new Map<number, Load>();
   /** Pending units that may have left the page cache again. */
   readonly #dropped = new Set<number>();
-  #young = new Set<number>();
-  #old = new Set<number>();
-  #generationMs = 0;
-  #loadedBytes = 0;
+  /** When the latest units were loaded, in that order, and for how long that counts. */
+  readonly #loadedMs = new Map<number, number>();
+  #lifetimeMs = JUST_LOADED_MS;
   #runningCount = 0;
   /** Shared by the threads: nobody looks at it. */
   #scratch: Uint8Array | null = null;
@@ -84,12 +75,6 @@ export class PageLoader {
   constructor(arenas: ArenaSet, clock: Clock) {
     this.#arenas = arenas;
     this.#clock = clock;
-  }
-
-  /** A clock for the age of cached pages. Traffic advances it too, since that evicts them. */
-  get cacheTimeMs(): number {
-    const trafficBytes = this.#loadedBytes + this.#arenas.cachedWriteBytes;
-    return this.#clock.monotonicMs() + (trafficBytes / GENERATION_BYTES) * GENERATION_MS;
   }
 
   get isStopped(): boolean {
@@ -102,22 +87,27 @@ export class PageLoader {
   }
 
   get #clientBytes(): number {
-    return (this.#pending.size - this.#backgroundUnitCount) * UNIT_BYTES + this.#bufferBytes;
+    return (this.#pending.size - this.#backgroundUnitCount) * UNIT_BYTES;
   }
 
   get isFull(): boolean {
     return this.#clientBytes >= QUEUED_BYTES_MAX || this.#seekCount >= SEEKS_MAX;
   }
 
-  /** Whether all of these were loaded recently. */
-  has(ranges: readonly ByteRange[]): boolean {
-    this.#age();
-    return unitsOf(ranges).every((unit) => this.#hasUnit(unit));
+  /** Whether all of this has just been loaded. */
+  has(range: ByteRange): boolean {
+    return unitsOf([range]).every((unit) => this.#ageMs(unit) < this.#lifetimeMs);
+  }
+
+  /** The load for clients that is bringing this address in, if there is one. */
+  loadOf(address: number): Promise<unknown> | undefined {
+    const load = this.#pending.get(Math.floor(address / UNIT_BYTES));
+    return load?.isBackground === false ? load.promise : undefined;
   }
 
   /** Resolves once these have been read, or have failed. After `stop`, it never does. */
   load(ranges: readonly ByteRange[], line: Line = 'usual'): Promise<unknown> {
-    const missing = unitsOf(ranges).filter((unit) => !this.#hasUnit(unit));
+    const missing = unitsOf(ranges).filter((unit) => this.#ageMs(unit) >= JUST_LOADED_MS);
     const isUrgent = line === 'urgent' && missing.length <= URGENT_UNITS_MAX;
     const clientQueue = isUrgent ? this.#urgentQueue : this.#queue;
     const queue = line === 'background' ? this.#backgroundQueue : clientQueue;
@@ -127,34 +117,6 @@ export class PageLoader {
     if (line !== 'background') for (const load of loads) this.#promote(load);
     this.#startLoads();
     return Promise.all([...loads].map(({ promise }) => promise));
-  }
-
-  /**
-   * Fills a buffer with these ranges, one after the other. After `stop`, it never resolves.
-   * @returns whether all could be read
-   */
-  readInto(into: Uint8Array, ranges: readonly ByteRange[]): Promise<boolean> {
-    return new Promise((resolve) => {
-      this.#bufferBytes += bytesIn(ranges);
-      this.#queue.push({ into, ranges, resolve });
-      this.#startLoads();
-    });
-  }
-
-  async #runBufferRead({ into, ranges, resolve }: BufferRead): Promise<void> {
-    this.#runningCount += 1;
-    let at = 0;
-    for (const { address, end } of ranges) {
-      const error = await this.#arenas.readAside(into.subarray(at, at + end - address), address);
-      if (this.#isStopped) return;
-      if (error) break;
-      at += end - address;
-    }
-    this.#runningCount -= 1;
-    this.#bufferBytes -= bytesIn(ranges);
-    this.#loadedBytes += at;
-    resolve(at === bytesIn(ranges));
-    this.#startLoads();
   }
 
   /** A client needs what background work has asked for. */
@@ -203,8 +165,7 @@ export class PageLoader {
 
   forget(range: ByteRange): void {
     for (const unit of unitsOf([range])) {
-      this.#young.delete(unit);
-      this.#old.delete(unit);
+      this.#loadedMs.delete(unit);
       if (this.#pending.has(unit)) this.#dropped.add(unit);
     }
   }
@@ -213,21 +174,27 @@ export class PageLoader {
     this.#isStopped = true;
   }
 
-  #hasUnit(unit: number): boolean {
-    return this.#young.has(unit) || this.#old.has(unit);
+  #ageMs(unit: number): number {
+    return this.#clock.monotonicMs() - (this.#loadedMs.get(unit) ?? -Infinity);
   }
 
-  #age(): void {
-    const ageMs = this.cacheTimeMs - this.#generationMs;
-    if (ageMs < GENERATION_MS) return;
-    this.#old = ageMs < 2 * GENERATION_MS ? this.#young : new Set();
-    this.#young = new Set();
-    this.#generationMs += ageMs;
+  #noteLoaded(firstUnit: number, endUnit: number): void {
+    const isConfirmed = this.#arenas.isCached(firstUnit * UNIT_BYTES);
+    this.#lifetimeMs = isConfirmed ? JUST_LOADED_MS : UNCONFIRMED_MS;
+    for (const unit of this.#loadedMs.keys()) {
+      if (this.#ageMs(unit) < this.#lifetimeMs) break;
+      this.#loadedMs.delete(unit);
+    }
+    const nowMs = this.#clock.monotonicMs();
+    for (let unit = firstUnit; unit < endUnit; unit += 1) {
+      this.#pending.delete(unit);
+      this.#loadedMs.delete(unit);
+      if (!this.#dropped.delete(unit)) this.#loadedMs.set(unit, nowMs);
+    }
   }
 
-  #enqueue(queue: (Load | BufferRead)[], unit: number): Load {
-    const last = queue.at(-1);
-    let load = last && 'into' in last ? undefined : last;
+  #enqueue(queue: Load[], unit: number): Load {
+    let load = queue.at(-1);
     const isArenaStart = (unit * UNIT_BYTES) % ARENA_BYTES === 0;
     if (load?.endUnit !== unit || unit - load.firstUnit >= UNITS_PER_LOAD || isArenaStart) {
       const isBackground = queue === this.#backgroundQueue;
@@ -256,11 +223,11 @@ export class PageLoader {
       }
       const load = this.#nextLoad();
       if (load === undefined) return;
-      void ('into' in load ? this.#runBufferRead(load) : this.#run(load));
+      void this.#run(load);
     }
   }
 
-  #nextLoad(): Load | BufferRead | undefined {
+  #nextLoad(): Load | undefined {
     const isIdle = this.#queue.length + this.#urgentQueue.length === 0;
     if (this.#backgroundQueue.length > 0) {
       this.#overtakenCount += 1;
@@ -285,13 +252,8 @@ export class PageLoader {
     if (error?.code === 'DISK_FAILED') await this.#findUnreadable(bytes, address);
     if (this.#isStopped) return; // a reader must not continue on closed files
     this.#runningCount -= 1;
-    this.#loadedBytes += sizeBytes;
     if (isBackground) this.#backgroundUnitCount -= endUnit - firstUnit;
-    this.#age();
-    for (let unit = firstUnit; unit < endUnit; unit += 1) {
-      this.#pending.delete(unit);
-      if (!this.#dropped.delete(unit)) this.#young.add(unit);
-    }
+    this.#noteLoaded(firstUnit, endUnit);
     resolve(undefined);
     this.#startLoads();
   }
@@ -305,15 +267,12 @@ export class PageLoader {
   }
 }
 
-function bytesIn(ranges: readonly ByteRange[]): number {
-  return ranges.reduce((sum, { address, end }) => sum + end - address, 0);
-}
-
+/** Each unit once, in order of its first range. */
 function unitsOf(ranges: readonly ByteRange[]): number[] {
-  const units: number[] = [];
+  const units = new Set<number>();
   for (const { address, end } of ranges) {
     for (let unit = Math.floor(address / UNIT_BYTES); unit * UNIT_BYTES < end; unit += 1)
-      units.push(unit);
+      units.add(unit);
   }
-  return units;
+  return [...units];
 }

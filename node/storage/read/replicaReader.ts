@@ -7,8 +7,7 @@ import { KIB } from '../../../base/units.ts';
 import { FRAME_PEEK_BYTES, frameBytes, type Frame } from '../blocks/frame.ts';
 import { blockBytes } from '../geometry.ts';
 import { damageError, unreadable } from '../replica/damage.ts';
-import type { ReplicaLog } from '../replica/replicaLog.ts';
-import type { LogCursor } from './preparedReads.ts';
+import type { LogCursor, ReplicaLog } from '../replica/replicaLog.ts';
 import type { ArenaSet } from '../space/arenaSet.ts';
 import type { StorageContext } from '../storageContext.ts';
 import { BatchUnpacker } from './batchUnpacker.ts';
@@ -53,7 +52,10 @@ function readInto(
     if (length < FRAME_PEEK_BYTES) break;
     let problem: string | null = null;
     try {
-      arenas.read(bytes.subarray(start, start + length), block.address + position);
+      const slice = bytes.subarray(start, start + length);
+      // A response is charged for its batches, so it gets no buffer that is mostly empty.
+      if (2 * start < bytes.length) arenas.read(slice, block.address + position);
+      else if (!arenas.tryRead(slice, block.address + position)) break;
     } catch (error) {
       problem = unreadable(error);
     }
@@ -91,9 +93,17 @@ export function readBatches(
     if (i === blockIndex) available -= position;
   }
   const capacity = Math.max(firstBytes, Math.min(options.maxBytes, available));
-  const bytes = (options.buffers ?? NEW_BUFFERS).take(capacity).subarray(0, capacity);
+  const buffers = options.buffers ?? NEW_BUFFERS;
+  const buffer = buffers.take(capacity);
+  const bytes = buffer.subarray(0, capacity);
   const source = { arenas: context.arenas, log };
-  const whole = capacity < JOINT_CHECK_BYTES_MIN ? null : readInto(bytes, source, options, true);
-  const read = whole ?? readInto(bytes, source, options, false);
-  return assertDefined(read, 'Batches that were verified one by one are intact');
+  try {
+    const whole = capacity < JOINT_CHECK_BYTES_MIN ? null : readInto(bytes, source, options, true);
+    const read = whole ?? readInto(bytes, source, options, false);
+    return assertDefined(read, 'Batches that were verified one by one are intact');
+  } catch (error) {
+    // A fetch can be interrupted in each of its partitions.
+    buffers.give?.(buffer);
+    throw error;
+  }
 }

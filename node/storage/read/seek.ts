@@ -7,13 +7,8 @@
  * never resumed once that log has lost its blocks.
  */
 import { failureOf } from '../../../base/system/operationRunner.ts';
+import type { ByteRange } from '../geometry.ts';
 import type { ArenaSet } from '../space/arenaSet.ts';
-
-/** Addresses in the arenas. */
-export interface ByteRange {
-  readonly address: number;
-  readonly end: number;
-}
 
 /** Yields the ranges that it needs, and gets their bytes, or null if they cannot be read. */
 export type Seek<Result> = Generator<ByteRange, Result, Uint8Array | null>;
@@ -28,19 +23,19 @@ interface Readers {
   readonly arenas: Pick<ArenaSet, 'read'>;
   /** See `DeviceReads`. */
   readonly deviceReads: {
-    readonly isGuarded: boolean;
+    readonly canInterrupt: boolean;
     seekAside(log: SoughtLog, range: ByteRange, seek: Seek<unknown>): never;
   };
 }
 
-/** Runs a seek to its end, or interrupts a guarded reader if it needs the disk. */
+/** Runs a seek to its end, or interrupts an attempt if it needs the disk. */
 export function runSeek<Result>(
   { arenas, deviceReads }: Readers,
   log: SoughtLog,
   seek: Seek<Result>,
 ): Result {
   let step = seek.next();
-  if (step.done !== true && deviceReads.isGuarded) deviceReads.seekAside(log, step.value, seek);
+  if (step.done !== true && deviceReads.canInterrupt) deviceReads.seekAside(log, step.value, seek);
   while (step.done !== true) {
     const { address, end } = step.value;
     const bytes = new Uint8Array(end - address);

@@ -133,7 +133,7 @@ test('a large log keeps the start of each block, and a bounded number of indexes
   const earlier = new EarlierBlocks(
     {
       arenas,
-      deviceReads: { isGuarded: false } as never,
+      deviceReads: { canInterrupt: false } as never,
       blockIndexes,
     },
     { record, isDiscarded: false },

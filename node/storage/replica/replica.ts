@@ -15,9 +15,9 @@ import { Loading } from '../read/deviceReads.ts';
 import { formatDigest } from '../blocks/digest.ts';
 import { frameBytes, type Frame } from '../blocks/frame.ts';
 import { BLOCK_SPAN, blockBytes, placeOf } from '../geometry.ts';
-import type { ReplicaLog } from './replicaLog.ts';
-import type { LogCursor } from '../read/preparedReads.ts';
-import { Replay, WALK_BYTES, type Boundary, type ReplayRequest } from '../read/replay.ts';
+import type { LogCursor, ReplicaLog } from './replicaLog.ts';
+import type { IndexEntry } from './segmentIndex.ts';
+import { replay, replayBytes, WALK_BYTES, type ReplayRequest } from '../read/replay.ts';
 import type { StorageContext } from '../storageContext.ts';
 import type { AppendCredentials, ReadResult, ReplayPoint, Replica, ReplicaTail } from '../types.ts';
 import { ColdLog } from './coldLog.ts';
@@ -25,13 +25,16 @@ import type { BlockRef, ReplicaRecord } from '../catalog/replicaRecord.ts';
 
 const NOTHING = new Uint8Array(0);
 
+/** Where a frame begins. */
+type Boundary = Pick<IndexEntry, 'offset' | 'place'>;
+
 export class StoredReplica implements Replica {
   readonly segmentId: SegmentId;
   damage: WalrusError | null = null;
   /** Whether its summary says that no frame follows. */
   isSealed = false;
   /** Where the last read ended, and a replay continues. */
-  lastEnd: Boundary | null = null;
+  #lastEnd: Boundary | null = null;
   readonly #context: StorageContext;
   #log: ReplicaLog | ColdLog;
   #isUsed = false;
@@ -82,7 +85,7 @@ export class StoredReplica implements Replica {
     if (log instanceof ColdLog || !log.isAtRest || this.damage) return;
     this.#log = new ColdLog(this.#context, log);
     this.#lastFound = null;
-    this.lastEnd = null;
+    this.#lastEnd = null;
     this.#context.warmIds.delete(this.segmentId);
   }
 
@@ -321,11 +324,11 @@ export class StoredReplica implements Replica {
   }
 
   #readBatches(request: ReplayRequest): ReadResult {
-    const replay = new Replay(this.#context, this, request);
-    const prepared = replay.takePrepared();
-    if (prepared) return prepared;
     const { from } = request;
-    const { bytes, nextOffset, damage } = replay.readFrom(this.#find(from, replay.coldBytes));
+    const first = this.#find(from, replayBytes(this.#context, request));
+    const { bytes, nextOffset, cursor, damage } = replay(this.#context, this.log, first, request);
+    if (bytes.length > 0)
+      this.#lastEnd = { offset: nextOffset, place: placeOf(cursor.blockIndex, cursor.position) };
     if (damage) this.#noteDamage(damage);
     if (bytes.length > 0) return { bytes, nextOffset: offset(nextOffset) };
     if (damage) throw damage;
@@ -371,7 +374,7 @@ export class StoredReplica implements Replica {
     const old = this.log;
     log.onDurable = old.onDurable;
     this.#lastFound = null;
-    this.lastEnd = null;
+    this.#lastEnd = null;
     this.#log = log;
     this.damage = null;
     this.isSealed = false;
@@ -406,7 +409,7 @@ export class StoredReplica implements Replica {
    * message, look up one small batch after the other: the index is too sparse for them.
    */
   #find(at: number, wantedBytes = 0): { frame: Frame; cursor: LogCursor } {
-    const entry = this.lastEnd?.offset === at ? this.lastEnd : this.log.floorByOffset(at);
+    const entry = this.#lastEnd?.offset === at ? this.#lastEnd : this.log.floorByOffset(at);
     if (!entry) throw this.#lost(at);
     const last = this.#lastFound;
     const start = last && last.offset <= at && last.offset > entry.offset ? last : entry;
@@ -418,13 +421,13 @@ export class StoredReplica implements Replica {
   }
 
   /** Comes before a walk towards an offset, and a read of so many bytes from there. */
-  #prepareWalk({ offset: from, place }: Boundary, at: number, wantedBytes = 0): void {
+  #prepareWalk({ place }: Boundary, at: number, wantedBytes = 0): void {
     const { log } = this;
-    log.prepareWalk(from, at);
-    if (!this.#context.deviceReads.isGuarded) return;
+    log.prepareWalk(at);
+    if (!this.#context.deviceReads.canInterrupt) return;
     const cursor = log.cursorAt(place);
     log.findEnds(cursor, wantedBytes);
-    this.#context.deviceReads.require(log.rangesFrom(cursor, WALK_BYTES + wantedBytes));
+    this.#context.deviceReads.expect(log.rangesFrom(cursor, WALK_BYTES + wantedBytes));
   }
 
   /**

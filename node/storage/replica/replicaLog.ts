@@ -33,10 +33,9 @@ import {
   nextBlockClass,
   placeOf,
   SPARSE_FORMAT_VERSION,
+  type ByteRange,
 } from '../geometry.ts';
 import type { JournalEntry } from '../journal/journalRecord.ts';
-import type { ByteRange } from '../read/seek.ts';
-import { RecentWrites } from '../read/recentWrites.ts';
 import { addBlock, type BlockRef, type ReplicaRecord } from '../catalog/replicaRecord.ts';
 import type { ReplicaSummary } from '../checkpoint/replicaSummary.ts';
 import { EntryTest, SegmentIndex, type IndexEntry } from './segmentIndex.ts';
@@ -44,10 +43,15 @@ import type { StorageContext } from '../storageContext.ts';
 import { Staging } from '../write/staging.ts';
 import { KEPT_RUNS_MAX, readRuns, type TailRead } from '../read/tailCache.ts';
 import type { ReadResult } from '../types.ts';
-import type { LogCursor } from '../read/preparedReads.ts';
 import type { WriteRun } from '../write/writeRun.ts';
 
 const NO_RUNS: readonly WriteRun[] = [];
+
+/** A position while reading frames. */
+export interface LogCursor {
+  blockIndex: number;
+  position: number;
+}
 
 export class ReplicaLog implements CommitMember {
   isEnlisted = false;
@@ -71,7 +75,8 @@ export class ReplicaLog implements CommitMember {
   readonly #context: StorageContext;
   /** Null while the log is idle. */
   #staging: Staging | null = null;
-  #recent: RecentWrites | null = null;
+  /** The first offset of the last group that this process has written. */
+  #lastGroupFrom: number | null = null;
   /** For how many more groups the written runs are kept, since the last read. */
   #keptGroups = 0;
   #groupTail = 0;
@@ -294,9 +299,7 @@ export class ReplicaLog implements CommitMember {
   }
 
   planWrites(plan: CommitPlan): void {
-    if (this.#staging?.plan(plan, this.record.blocks) !== true) return;
-    this.#recent ??= new RecentWrites();
-    this.#recent.bypass(this.tail);
+    this.#staging?.plan(plan, this.record.blocks);
   }
 
   endWrites(abort: WalrusError | null): WalrusError | null {
@@ -342,8 +345,7 @@ export class ReplicaLog implements CommitMember {
     if (this.#groupSummary) this.#context.onWritten(this.#groupSummary, isSynced);
     this.#groupSummary = null;
     if (this.#groupTail <= this.durableTail) return;
-    this.#recent ??= new RecentWrites();
-    this.#recent.note(this.durableTail, this.#context.deviceReads.cacheTimeMs);
+    this.#lastGroupFrom = this.durableTail;
     this.durableTail = this.#groupTail;
     this.onDurable?.(this.durableTail);
   }
@@ -392,12 +394,6 @@ export class ReplicaLog implements CommitMember {
   #leaveStream(): void {
     const last = this.record.blocks.at(-1);
     if (last) this.#context.writer.leave(last);
-  }
-
-  /** Whether the records from this offset on are staged, or were just written. */
-  #isRecent(at: number): boolean {
-    if (at >= (this.stagedRuns[0]?.baseOffset ?? Infinity)) return true;
-    return this.#recent?.includes(at, this.#context.deviceReads.cacheTimeMs) === true;
   }
 
   /** Makes sure that the blocks with so many bytes from a cursor on know their ends. */
@@ -449,14 +445,10 @@ export class ReplicaLog implements CommitMember {
 
   /**
    * Makes everything readable through the arenas. Call it before reading frames.
-   * @param from - No frame before this offset will be read.
    * @param target - The offset that the reader wants.
    */
-  prepareWalk(from = -1, target = from): void {
-    this.#context.deviceReads.beginWalk({
-      isStartRecent: this.#isRecent(from),
-      isTargetRecent: this.#isRecent(target),
-    });
+  prepareWalk(target = -1): void {
+    this.#context.deviceReads.beginWalk(target >= (this.#lastGroupFrom ?? this.durableTail));
     this.#leaveStream();
     this.#context.arenas.overlay(this.stagedRuns);
     this.#context.peeker.reset();

@@ -56,8 +56,12 @@ export class ArenaFiles {
     return known ?? file;
   }
 
+  ifOpen(path: string): DiskFile | undefined {
+    return this.#files.get(path);
+  }
+
   /**
-   * Opens a file again if needed, blocking. Its pages are cached, so its name most likely is.
+   * Opens a file again if needed, blocking. It has just been read, so its name is cached.
    * @throws {WalrusError} DISK_FAILED if it is lost, else OVERLOADED
    */
   get(path: string): DiskFile {

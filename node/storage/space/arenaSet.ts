@@ -21,6 +21,7 @@ import {
   BALLAST_BYTES,
   CHUNK_BYTES,
   STORAGE_DIRECTORY,
+  type ByteRange,
 } from '../geometry.ts';
 import { HeldPages } from './heldPages.ts';
 import { UnreadablePages } from '../read/unreadablePages.ts';
@@ -47,6 +48,7 @@ export interface StagedBytes {
  * it for each small append and its sync.
  */
 export const ZEROS = new Uint8Array(64 * KIB);
+const ONE_BYTE = new Uint8Array(1);
 
 /**
  * On a disk that is shared with other programs, a block gets its space from the file system before
@@ -56,6 +58,15 @@ export const ZEROS = new Uint8Array(64 * KIB);
 export interface SharedDisk {
   /** The most that all arenas may take. */
   readonly limitBytes: number;
+}
+
+/** Keeps reads from waiting for the device (deviceReads.ts). */
+export interface ReadGuard {
+  /** If not, the present read may wait. */
+  readonly canInterrupt: boolean;
+  hasJustLoaded(range: ByteRange): boolean;
+  /** Interrupts the present read, which starts over once the thread pool has loaded this. */
+  load(range: ByteRange): never;
 }
 
 export interface ArenaSetOptions {
@@ -69,10 +80,8 @@ export interface ArenaSetOptions {
 export class ArenaSet {
   /** Null while the disk is being opened. */
   addTask: ((task: CommitTask) => void) | null = null;
-  /** Called before each blocking read. It throws if that might wait for the device. */
-  beforeRead: (address: number, end: number) => void = () => undefined;
-  /** How much has been written into the page cache. */
-  cachedWriteBytes = 0;
+  /** Null while the disk is being opened. */
+  guard: ReadGuard | null = null;
   readonly unreadable = new UnreadablePages();
   readonly held: HeldPages = new HeldPages(this);
   readonly shared: SharedDisk | undefined;
@@ -385,7 +394,6 @@ export class ArenaSet {
     };
     const sizeBytes = bytesOfWrite(write);
     this.#extend(address, sizeBytes);
-    if (!isDirect) this.cachedWriteBytes += sizeBytes;
     this.unreadable.forget(address, address + sizeBytes);
     if (arena.exists) this.#space.noteWritten(path);
     return write;
@@ -407,6 +415,11 @@ export class ArenaSet {
 
   /** Fills `into`; what is beyond the end of the file is zeros. */
   read(into: Uint8Array, address: number): void {
+    if (!this.tryRead(into, address)) this.guard?.load({ address, end: address + into.length });
+  }
+
+  /** As `read`, but returns false in place of an interruption. */
+  tryRead(into: Uint8Array, address: number): boolean {
     const end = address + into.length;
     // Staged bytes are the end of their block. The pages below them may not be cached.
     let storedEnd = end;
@@ -415,11 +428,8 @@ export class ArenaSet {
         storedEnd = Math.min(storedEnd, staged.address);
     }
     if (storedEnd > address) {
-      this.beforeRead(address, storedEnd);
-      const error = this.unreadable.find(address, storedEnd);
-      if (error) throw error;
       const stored = into.subarray(0, storedEnd - address);
-      this.readStored(stored, address);
+      if (!this.#readGuarded(stored, address)) return false;
       this.held.patch(stored, address);
     }
     for (const staged of this.#staged) {
@@ -431,6 +441,30 @@ export class ArenaSet {
           from - address,
         );
     }
+    return true;
+  }
+
+  #readGuarded(into: Uint8Array, address: number): boolean {
+    const end = address + into.length;
+    if (this.guard?.canInterrupt === true) {
+      if (this.#readCached(into, address)) return true;
+      if (!this.guard.hasJustLoaded({ address, end })) return false;
+    }
+    const error = this.unreadable.find(address, end);
+    if (error) throw error;
+    this.readStored(into, address);
+    return true;
+  }
+
+  #readCached(into: Uint8Array, address: number): boolean {
+    const arena = this.#arenas.get(arenaOf(address));
+    const file = arena && this.#files.ifOpen(arena.path);
+    return file?.readCached?.(into, address % ARENA_BYTES) === true;
+  }
+
+  /** Whether the kernel says that the byte at an address is in the page cache. */
+  isCached(address: number): boolean {
+    return this.#readCached(ONE_BYTE, address);
   }
 
   /** The same without the bytes that are only in memory. */

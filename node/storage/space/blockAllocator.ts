@@ -8,9 +8,14 @@ import type { ArenaSet } from './arenaSet.ts';
 import type { CatalogState } from '../catalog/catalog.ts';
 import { ChunkTable } from './chunkTable.ts';
 import { FreeBlocks } from './freeBlocks.ts';
-import { BLOCK_CLASS_BYTES, blockBytes, CHUNK_BYTES, CHUNK_CLASS } from '../geometry.ts';
+import {
+  BLOCK_CLASS_BYTES,
+  blockBytes,
+  CHUNK_BYTES,
+  CHUNK_CLASS,
+  type ByteRange,
+} from '../geometry.ts';
 import type { BlockRef } from '../catalog/replicaRecord.ts';
-import type { ByteRange } from '../read/seek.ts';
 
 export type Block = Pick<BlockRef, 'address' | 'blockClass'>;
 

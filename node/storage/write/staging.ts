@@ -63,8 +63,8 @@ export class Staging {
     return run;
   }
 
-  /** Plans one write for each block. Returns whether one of them bypasses the page cache. */
-  plan(plan: CommitPlan, blocks: readonly BlockRef[]): boolean {
+  /** Plans one write for each block. */
+  plan(plan: CommitPlan, blocks: readonly BlockRef[]): void {
     assert(this.#writes.length === 0, 'A replica has one group in flight');
     const { runs } = this;
     const { writer } = this.#context;
@@ -84,7 +84,6 @@ export class Staging {
       plan.write(write.operation);
     }
     this.#writingCount = runs.length;
-    return this.#writes.some(({ operation }) => operation.isDirect === true);
   }
 
   /** As `CommitMember.endWrites`. @param keeps - Whether readers will want the written runs. */

@@ -1,3 +1,4 @@
+/** Replays on a file system that cannot tell what is cached, so that every read needs a load. */
 import { expect, test } from '@jest/globals';
 import { BufferPool } from '../../../base/binary/bufferPool.ts';
 import { concatBytes } from '../../../base/binary/bytes.ts';
@@ -13,7 +14,7 @@ import { makeBatch } from '../testing/batches.ts';
 import { LEADER, StorageWorld } from '../testing/storageWorld.ts';
 import type { ReadResult } from '../types.ts';
 import { Loading } from './deviceReads.ts';
-import { PREPARED_BYTES_MAX, PREPARED_MS_MAX } from './preparedReads.ts';
+import { UNCONFIRMED_MS } from './pageLoader.ts';
 
 const BATCH_BYTES = 50_000;
 
@@ -21,26 +22,10 @@ function settle(): Promise<void> {
   return new Promise((resolve) => setImmediate(resolve));
 }
 
-/** Counts the bytes that prepared reads have taken and not yet returned. */
-class CountingPool extends BufferPool {
-  lentBytes = 0;
-
-  override takeMovable(sizeBytes: number): Uint8Array {
-    const buffer = super.takeMovable(sizeBytes);
-    this.lentBytes += buffer.length;
-    return buffer;
-  }
-
-  override giveMovable(buffer: Uint8Array): void {
-    this.lentBytes -= buffer.length;
-    super.giveMovable(buffer);
-  }
-}
-
-/** Logs whose records are no longer recent, on a disk whose reads can be counted and held up. */
+/** Logs on a disk whose reads can be counted and held up. */
 class Backlog {
   readonly world = new StorageWorld();
-  readonly pool = new CountingPool({ maxFreeBytes: 32 * MIB, spoils: true });
+  readonly pool = new BufferPool({ maxFreeBytes: 32 * MIB, spoils: true });
   readonly readBytes = { blocking: 0, aside: 0 };
   /** Reads in the thread pool wait for this. */
   device: Promise<unknown> = Promise.resolve();
@@ -71,11 +56,6 @@ class Backlog {
   append(id: number, batch: Uint8Array): void {
     this.world.replica(id).append(batch, LEADER);
     this.#batches.get(id)!.push(batch);
-  }
-
-  /** Lets the records that were written last grow old. */
-  age(): void {
-    this.world.clock.advance(60_000);
   }
 
   /** One attempt of a fetch, whose response is then sent. Checks what it returns. */
@@ -129,24 +109,15 @@ class Backlog {
   }
 }
 
-test('a replay reads each byte about once, and none on the event loop', async () => {
+test('a replay loads each byte about once', async () => {
   const backlog = new Backlog(400);
   await backlog.replay();
-  expect(backlog.readBytes.blocking).toBe(0);
   expect(backlog.readBytes.aside).toBeLessThan(1.1 * 400 * BATCH_BYTES);
-  expect(backlog.pool.lentBytes).toBe(0);
-});
-
-test('a replay that begins within a block needs the event loop only for its first read', async () => {
-  const backlog = new Backlog(400);
-  await backlog.replay(201);
-  expect(backlog.readBytes.blocking).toBeLessThan(1.5 * MIB);
 });
 
 test('the next read is ready before it is asked for', async () => {
   const backlog = new Backlog(1);
   backlog.write(2, 100);
-  backlog.age();
   const next = await backlog.fetch(0, { id: 2 });
   await settle();
   expect(backlog.attempt(next, { id: 2 })).toBeGreaterThan(next);
@@ -162,13 +133,11 @@ test('readers with any limits, who repeat reads and pause, get the right batches
       const next = await backlog.fetch(at, { maxBytes, limit: at + between(random, 1, 60) });
       expect(next).toBeGreaterThan(at);
       if (between(random, 0, 5) > 0) at = next;
-      if (between(random, 0, 20) === 0) backlog.world.clock.advance(PREPARED_MS_MAX);
+      if (between(random, 0, 20) === 0) backlog.world.clock.advance(UNCONFIRMED_MS);
     }
   };
   await Promise.all([replay(), replay(), replay()]);
-  await settle();
-  backlog.world.clock.advance(PREPARED_MS_MAX);
-  expect([backlog.pool.lentBytes, backlog.world.replica(1).damage]).toEqual([0, null]);
+  expect(backlog.world.replica(1).damage).toBeNull();
 });
 
 test('batches that are larger than a read are not read in vain', async () => {
@@ -196,15 +165,6 @@ test.each([
   expect(at).toBeGreaterThan(20);
 });
 
-test('a replica that is found damaged serves nothing that was prepared before', async () => {
-  const backlog = new Backlog(100);
-  const next = await backlog.fetch(0);
-  await settle();
-  backlog.world.replica(1).condemn('its digest differs');
-  await backlog.fetch(next);
-  expect(backlog.readBytes.blocking).toBeGreaterThan(0);
-});
-
 test('a bad sector fails only the reads that cover it, and is not tried again', async () => {
   const backlog = new Backlog(200);
   backlog.badPosition = backlog.world.log(1).record.blocks.at(-2)!.address + 300 * KIB;
@@ -218,7 +178,6 @@ test('a block that another log has taken over meanwhile yields no batch', async 
   const backlog = new Backlog(100);
   const { world } = backlog;
   backlog.write(2, 100);
-  backlog.age();
   const next = await backlog.fetch(0, { maxBytes: 200 * KIB });
   const device = Promise.withResolvers<undefined>();
   await settle();
@@ -251,39 +210,18 @@ test.each(['under way', 'ready'])(
   },
 );
 
-test('while the disk hangs, replays wait within their memory, and other reads continue', async () => {
+test('while the disk hangs, replays wait, and the event loop reads nothing', async () => {
   const backlog = new Backlog(1);
   const ids = Array.from({ length: 24 }, (_, at) => at + 2);
   for (const id of ids) backlog.write(id, 25);
-  backlog.age();
   const device = Promise.withResolvers<undefined>();
   backlog.device = device.promise;
   backlog.readBytes.blocking = 0;
   const replays = ids.map((id) => backlog.fetch(0, { id }));
   await settle();
-  expect(backlog.pool.lentBytes).toBeGreaterThan(PREPARED_BYTES_MAX / 2);
-  expect(backlog.pool.lentBytes).toBeLessThan(1.01 * PREPARED_BYTES_MAX);
   expect(backlog.readBytes.blocking).toBe(0);
-  backlog.write(100, 25);
-  const next = backlog.attempt(0, { id: 100 }) as number;
-  expect(backlog.attempt(next, { id: 100 })).toBe(25);
   device.resolve(undefined);
   for (const end of await Promise.all(replays)) expect(end).toBeGreaterThan(0);
-});
-
-test('results that nobody takes stay within their memory, and are dropped', async () => {
-  const backlog = new Backlog(1);
-  const ids = Array.from({ length: 24 }, (_, at) => at + 2);
-  for (const id of ids) backlog.write(id, 25);
-  backlog.age();
-  for (const id of ids) {
-    backlog.attempt(0, { id });
-    await settle();
-  }
-  expect(backlog.pool.lentBytes).toBeGreaterThan(PREPARED_BYTES_MAX / 2);
-  expect(backlog.pool.lentBytes).toBeLessThan(1.01 * PREPARED_BYTES_MAX);
-  backlog.world.clock.advance(PREPARED_MS_MAX);
-  expect(backlog.pool.lentBytes).toBe(0);
 });
 
 test('a batch that is not written yet comes from memory, whatever the disk has there', async () => {
@@ -297,18 +235,7 @@ test('a batch that is not written yet comes from memory, whatever the disk has t
   encodeFrame(frame, 0, { ...newFrameHeader(), epoch: block, position }, lost);
   world.disk.open(arenaPath(0)).write(frame, block.address + position);
   await backlog.replay();
-  expect(backlog.readBytes.blocking).toBe(0);
-});
-
-test('background readers leave the memory and the queue of prepared reads to clients', async () => {
-  const backlog = new Backlog(100);
-  const { world } = backlog;
-  const buffers = new ResponseBuffers(backlog.pool);
-  const read = (): ReadResult => world.replica(1).read(offset(0), offset(100), MIB, buffers);
-  const { bytes } = await world.engine.deviceReads.run(read, 'background');
-  expect(backlog.readBytes.blocking).toBeGreaterThan(bytes.length);
-  buffers.release();
-  expect(backlog.pool.lentBytes).toBe(0);
+  expect(world.replica(1).damage).toBeNull();
 });
 
 test('a reader that never waits, and returns after its result has expired, still advances', async () => {
@@ -319,7 +246,7 @@ test('a reader that never waits, and returns after its result has expired, still
     const result = backlog.attempt(at);
     if (!(result instanceof Loading)) at = result;
     await settle();
-    backlog.world.clock.advance(PREPARED_MS_MAX + 1000);
+    backlog.world.clock.advance(6000);
   }
   expect(at).toBe(100);
 });
