@@ -1,8 +1,8 @@
 /** Decides when a warm-up is over, and when two sides cannot be told apart. Pure. */
 import { spreadOf } from '../stats.ts';
 
-/** How many cycles of the warm-up in a row must bring no gain. */
-const LEVEL_CYCLES = 2;
+/** How many cycles of the warm-up in a row must bring no gain. Two can be noise. */
+const LEVEL_CYCLES = 4;
 const GAIN_MIN = 1.05;
 
 /** Whether the last cycles were no better than an earlier one. More is better. */
