@@ -1,4 +1,7 @@
-/** `npm run bench -- --headline`. The sides run one after another, each alone on the machine. */
+/**
+ * `npm run bench -- --headline`. The sides run one after another, each alone on the machine. With
+ * `--capped`, those of one setup take turns.
+ */
 import fs from 'node:fs';
 import path from 'node:path';
 import process from 'node:process';
@@ -8,9 +11,9 @@ import { stopAll } from '../processes.ts';
 import { headingOf, writeCapped, writeHeadline, writeSizing } from './documents.ts';
 import { SideRun } from './measure.ts';
 import { USAGE, parseHeadlineOptions } from './options.ts';
-import type { HeadlineOptions } from './options.ts';
+import type { HeadlineOptions, Setup } from './options.ts';
 import { openResults, remainingClusters, saveResults } from './results.ts';
-import type { Results } from './results.ts';
+import type { Pass, Results } from './results.ts';
 import { joinPasses } from './rows.ts';
 import { ROOT, startKafka, startWalrus, versionOf } from './sides.ts';
 import type { Side } from './sides.ts';
@@ -31,7 +34,10 @@ const REPORTS = {
   capped: { summarize: cappedTable, write: writeCapped },
 };
 
-type Start = (directory: string) => Promise<Side>;
+interface Start {
+  readonly setup: Setup;
+  readonly start: (directory: string) => Promise<Side>;
+}
 
 interface Run {
   readonly options: HeadlineOptions;
@@ -90,10 +96,10 @@ function startsOf(options: HeadlineOptions): Start[] {
   const starts: Start[] = [];
   for (const setup of options.setups) {
     for (const root of [null, ...options.sides]) {
-      starts.push((directory) => startWalrus(directory, root, setup, options));
+      starts.push({ setup, start: (directory) => startWalrus(directory, root, setup, options) });
     }
     if (options.hasKafka && setup.nodeCount === 3) {
-      starts.push((directory) => startKafka(directory, setup));
+      starts.push({ setup, start: (directory) => startKafka(directory, setup) });
     }
   }
   return starts;
@@ -108,13 +114,23 @@ async function measure({ options, file, results, clusters }: Run): Promise<void>
       process.exit(1);
     });
   }
-  for (const { side: start, passCount } of clusters) {
-    await new SideRun(await start(directory), options).run(passCount, (pass) => {
-      results.passes.push(pass);
-      saveResults(file, results);
-      say(`saved pass ${results.passes.length} in ${file}`);
-    });
+  const save = (pass: Pass): void => {
+    results.passes.push(pass);
+    saveResults(file, results);
+    say(`saved pass ${results.passes.length} in ${file}`);
+  };
+  const begin = ({ start }: Start): Promise<Side> =>
+    start(fs.mkdtempSync(path.join(directory, 'side-')));
+  if (options.mode === 'capped') {
+    for (const some of Map.groupBy(clusters, ({ side }) => side.setup).values()) {
+      const starts = some.map(({ side }) => begin.bind(null, side));
+      for (const pass of await SideRun.takeTurns(starts, options)) save(pass);
+    }
+  } else {
+    for (const { side, passCount } of clusters)
+      await new SideRun(await begin(side), options).run(passCount, save);
   }
+  fs.rmSync(directory, { recursive: true, force: true });
 }
 
 /** A failed row sets the exit code. */

@@ -1,4 +1,4 @@
-/** Runs the headline rows on one cluster. */
+/** Runs the headline rows on one cluster, or on several by turns. */
 import path from 'node:path';
 import process from 'node:process';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -11,7 +11,7 @@ import { hasLevelledOff } from './levelRates.ts';
 import type { HeadlineOptions } from './options.ts';
 import { profiled } from './profile.ts';
 import type { Pass, WarmUp } from './results.ts';
-import { isTimed } from './rows.ts';
+import { isTimed, joinPasses } from './rows.ts';
 import type { Figures, Row } from './rows.ts';
 import type { Side } from './sides.ts';
 import { describeFigures } from './tables.ts';
@@ -53,18 +53,54 @@ export class SideRun {
         onPass(index === 0 && warmUp !== null ? { ...pass, warmUp } : pass);
       }
     } finally {
-      await this.#driver.end();
-      await this.#side.end();
+      await this.#end();
     }
   }
 
+  /**
+   * As `run`, with one pass in which the sides take turns for each round. The speed of a shared
+   * machine can halve within minutes, and then changes for all sides alike.
+   */
+  static async takeTurns(
+    starts: readonly (() => Promise<Side>)[],
+    options: HeadlineOptions,
+  ): Promise<Pass[]> {
+    await using ends = new AsyncDisposableStack();
+    const sides = [];
+    for (const start of starts) {
+      const run = new SideRun(await start(), { ...options, rounds: 1 });
+      ends.defer(() => run.#end());
+      sides.push({ run, warmUp: await run.#warmUp(), turns: [] as Pass[] });
+      await run.#close();
+    }
+    for (const row of options.rows) {
+      for (let round = 0; round < options.rounds; round += 1)
+        for (const { run, turns } of sides) turns.push(await run.#measureRows([row]));
+    }
+    return sides.flatMap(({ warmUp, turns }) => {
+      const failedRows = [...new Set(turns.flatMap((turn) => turn.failedRows))];
+      return joinPasses(turns).map((side) => ({ ...side, failedRows, ...(warmUp && { warmUp }) }));
+    });
+  }
+
+  async #end(): Promise<void> {
+    await this.#driver.end();
+    await this.#side.end();
+  }
+
   async #pass(isLast: boolean): Promise<Pass> {
-    const { name, killNode } = this.#side;
+    const canFailOver = isLast && this.#side.killNode !== null;
+    await this.#close();
+    return await this.#measureRows(
+      this.#options.rows.filter(({ load }) => load !== 'failover' || canFailOver),
+    );
+  }
+
+  async #measureRows(wanted: readonly Row[]): Promise<Pass> {
+    const { name } = this.#side;
     const rows: Record<string, Figures> = {};
     const failedRows: string[] = [];
-    await this.#close();
-    for (const row of this.#options.rows) {
-      if (row.load === 'failover' && (killNode === null || !isLast)) continue;
+    for (const row of wanted) {
       try {
         const figures = await this.#measure(row);
         rows[row.name] = figures;

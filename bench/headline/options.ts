@@ -64,7 +64,7 @@ export const USAGE = `npm run bench -- --headline [options]: Kafka's Java client
                      --setups ${SCALING.setups} --only ${SCALING.only}
   --sizing           the sizing table, from one pass of
                      --setups ${SIZING.setups} --only ${SIZING.only} --no-kafka
-  --capped           an eighth of a core for each thread, as root with cgroup v1: one pass of
+  --capped           an eighth of a core for each thread, as root with cgroup v1. The sides take turns in
                      --setups ${CAPPED.setups} --only ${CAPPED.only} --node-arg=${CAPPED_ARGS.join()}
   --no-kafka         leaves Kafka out
   --side DIR         adds the checkout in DIR as a side; repeatable
@@ -108,6 +108,8 @@ export function parseHeadlineOptions(argv: readonly string[]): HeadlineOptions {
   const number = (name: 'seconds' | 'rounds' | 'warm-up'): number =>
     parseAmount(name, values[name]);
   if (values.step && values.results === undefined) throw new Error('--step needs --results');
+  if (values.step && values.capped)
+    throw new Error('--capped runs its sides by turns, not by --step');
   const unusual = ['only', 'setups', 'no-kafka', 'node-arg', 'profile', 'no-write'] as const;
   const mode =
     (['sizing', 'scaling', 'capped'] as const).find((name) => values[name]) ?? 'headline';

@@ -35,6 +35,7 @@ const USAGE = `npm run bench -- --interfaces [options]: each feature through eac
   --only ROW[,ROW]   FEATURE or FEATURE/INTERFACE, or their beginnings, such as encode or produce/HTTP
   --scale N          multiplies the sizes, default 1
   --rounds N         runs of each row, of which the median counts; default 1
+  --tls              clients use TLS, also for HTTP
 
 It needs kcat, and installs kafkajs. The features: ${FEATURES.map(({ name }) => name).join(', ')}.
 `;
@@ -43,6 +44,7 @@ interface Options {
   readonly features: readonly Feature[];
   readonly scale: number;
   readonly rounds: number;
+  readonly hasTls: boolean;
 }
 
 let nameCount = 0;
@@ -128,12 +130,14 @@ function parseOptions(args: readonly string[]): Options {
       only: { type: 'string', default: '' },
       scale: { type: 'string', default: '1' },
       rounds: { type: 'string', default: '1' },
+      tls: { type: 'boolean', default: false },
     },
   });
   const scale = Number(values.scale);
   const rounds = Number(values.rounds);
   if (!(scale > 0 && rounds >= 1)) throw new Error('--scale and --rounds must be positive numbers');
-  return { features: selectRows(FEATURES, values.only.split(',')), scale, rounds };
+  const features = selectRows(FEATURES, values.only.split(','));
+  return { features, scale, rounds, hasTls: values.tls };
 }
 
 /** @param machine - Describes the conditions, for the line below the table. */
@@ -149,7 +153,7 @@ export async function runInterfaces(args: readonly string[], machine: string): P
     return;
   }
   using directory = fs.mkdtempDisposableSync(path.join(os.tmpdir(), 'walrus-bench-'));
-  const rig = await Rig.start(directory.path);
+  const rig = await Rig.start(directory.path, options.hasTls);
   const results: Result[] = [];
   try {
     for (const feature of options.features)

@@ -35,5 +35,9 @@ export interface Kafka {
 }
 
 export interface KafkaJs {
-  readonly Kafka: new (options: { brokers: string[]; logLevel: number }) => Kafka;
+  readonly Kafka: new (options: {
+    brokers: string[];
+    ssl: object | false;
+    logLevel: number;
+  }) => Kafka;
 }

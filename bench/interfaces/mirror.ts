@@ -22,8 +22,12 @@ function copying(copy: (run: Run, destination: Destination) => Promise<unknown>)
     const run = { ...given, topic: given.name };
     await fillTopic(run);
     const cluster = await run.rig.secondCluster();
-    await using client = await connect({ addresses: cluster.addresses });
-    const flags = `--from ${run.rig.cluster.bootstrapServers} --addr ${cluster.bootstrapServers} --topics ${run.topic}`;
+    await using client = await connect({ addresses: cluster.addresses, tls: cluster.tls });
+    const flags = [
+      `--from ${run.rig.cluster.bootstrapServers} --from-config ${run.rig.writeKafkaConfig()}`,
+      `--addr ${cluster.bootstrapServers} --topics ${run.topic}`,
+      ...(cluster.caFile === undefined ? [] : [`--tls-ca-file ${cluster.caFile}`]),
+    ].join(' ');
     await copy(run, { client, flags });
     return await countStored(client, run.topic);
   };

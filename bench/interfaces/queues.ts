@@ -3,7 +3,7 @@ import type { Job, QueueOptions } from '../../client/index.ts';
 import { totalBacklogOf } from '../../protocol/client/queues.ts';
 import type { HttpDeadLetters, HttpJobs, HttpReceived } from '../../protocol/http/queues.ts';
 import { waitFor } from '../../scripts/tools/wait.ts';
-import { createTopic, fillTopic, send, timed, writing } from './feature.ts';
+import { countStored, createTopic, fillTopic, send, timed, writing } from './feature.ts';
 import type { Feature, Fixture, Run, Way } from './feature.ts';
 import { posting, sendingFile } from './records.ts';
 
@@ -80,9 +80,15 @@ const WORK: Feature = {
   ways: {
     library: work,
     'library, ordered': (run) => work(run, { mode: 'ordered' }),
+    'library, scheduled': (run) => work(run, { mode: 'scheduled' }),
     HTTP: timed(workOverHttp),
   },
 };
+
+/** A way that finds the last of all jobs. */
+function finding(find: (run: Run, key: string) => Promise<{ readonly total: number }>): Way {
+  return timed(async (run) => (await find(run, `job-${run.count - 1}`)).total * run.count);
+}
 
 const JOBS: Feature = {
   name: 'list-jobs',
@@ -96,7 +102,7 @@ const JOBS: Feature = {
     await send(
       rig,
       topic,
-      records.map(({ value }, at) => ({ value, delayMs: HOUR_MS + at })),
+      records.map(({ value }, at) => ({ key: `job-${at}`, value, delayMs: HOUR_MS + at })),
     );
     await waitFor('the queue has read its jobs', WAIT_MS_MAX, async () => {
       await rig.http(`/queues/${topic}/receive`, { topic });
@@ -116,6 +122,38 @@ const JOBS: Feature = {
         (JSON.parse(await rig.cli(`queue jobs ${topic} --state scheduled --json`)) as HttpJobs)
           .total,
     ),
+    'library, one key': finding(({ rig, topic }, key) =>
+      rig.client.admin.listJobs(topic, 'scheduled', { key }),
+    ),
+    'HTTP, one key': finding(({ rig, topic }, key) =>
+      rig.http<HttpJobs>(`/queues/${topic}/jobs?state=scheduled&key=${key}`),
+    ),
+  },
+};
+
+const RECURRING: Feature = {
+  name: 'recurring',
+  unit: 'schedule, until a worker has added its first run',
+  count: 30,
+  ways: {
+    library: writing(async ({ rig, name, count, time }) => {
+      const recurring = Object.fromEntries(
+        Array.from({ length: count }, (_, at) => [
+          `report-${at}`,
+          { cron: `${at % 60} 3 1 ${1 + (at % 12)} *`, timeZone: 'Europe/Berlin' },
+        ]),
+      );
+      const start = async (): Promise<AsyncDisposable> => {
+        const options = { topic: name, group: name, mode: 'scheduled', recurring } as const;
+        const queue = await rig.client.queue(options);
+        void queue.run(() => undefined);
+        const isAdded = async (): Promise<boolean> =>
+          (await countStored(rig.client, name)) >= count;
+        await waitFor('the first runs are added', WAIT_MS_MAX, isAdded);
+        return queue;
+      };
+      await (await time(start))[Symbol.asyncDispose]();
+    }),
   },
 };
 
@@ -156,6 +194,7 @@ const DEAD_LETTERS: Feature = {
   count: 300,
   setUp: fillTopic,
   ways: {
+    library: redriving(true, ({ rig, name }) => rig.client.redrive(name)),
     HTTP: redriving(true, async ({ rig, name }) => {
       const route = `/queues/${name}/dead-letters`;
       for (let isDone = false; !isDone;) {
@@ -168,4 +207,4 @@ const DEAD_LETTERS: Feature = {
   },
 };
 
-export const QUEUE_FEATURES = [ENQUEUE, WORK, JOBS, REDRIVE, DEAD_LETTERS];
+export const QUEUE_FEATURES = [ENQUEUE, WORK, JOBS, RECURRING, REDRIVE, DEAD_LETTERS];

@@ -85,6 +85,16 @@ const PRODUCE: Feature = {
   },
 };
 
+/** A way that reads with an asynchronous handler. */
+function handling(concurrency: number): Way {
+  return timed(async ({ rig, topic }) => {
+    await using consumer = await rig.client.consumer({ topic, until: 'latest' });
+    let count = 0;
+    await consumer.run(() => Promise.resolve(void (count += 1)), { concurrency });
+    return count;
+  });
+}
+
 const CONSUME: Feature = {
   name: 'consume',
   unit: 'record',
@@ -95,6 +105,8 @@ const CONSUME: Feature = {
       await using consumer = await rig.client.consumer({ topic, until: 'latest' });
       return await countItems(consumer);
     }),
+    'library, `run()`': handling(1),
+    'library, `run()` of 64 at once': handling(64),
     'Kafka, kcat': printing(({ rig, topic, count }) =>
       rig.kcat(`-C -t ${topic} -c ${count} ${NO_WAITS}`),
     ),

@@ -2,6 +2,7 @@
 import { once } from 'node:events';
 import fs from 'node:fs';
 import http from 'node:http';
+import https from 'node:https';
 import { createRequire } from 'node:module';
 import path from 'node:path';
 import process from 'node:process';
@@ -27,47 +28,65 @@ export class Rig {
   readonly kafka: Kafka;
   #second: Promise<TestCluster> | undefined;
   readonly #directory: string;
-  readonly #agent = new http.Agent({ keepAlive: true });
+  readonly #agent: http.Agent;
 
   private constructor(
     parts: Pick<Rig, 'cluster' | 'client' | 'text' | 'store'>,
     directory: string,
   ) {
     ({ cluster: this.cluster, client: this.client, text: this.text, store: this.store } = parts);
+    const { addresses, tls } = this.cluster;
     this.#directory = directory;
+    this.#agent = new (tls ? https : http).Agent({ keepAlive: true, ...tls });
     const modules = installOne(path.join(cacheRoot(process.env), 'kafka'), 'node');
     const { Kafka } = createRequire(path.join(modules, 'index.js'))('kafkajs') as KafkaJs;
-    this.kafka = new Kafka({ brokers: this.cluster.addresses, logLevel: 0 });
+    this.kafka = new Kafka({ brokers: addresses, ssl: tls, logLevel: 0 });
   }
 
   /** @param directory - For input files and the embedded store. */
-  static async start(directory: string): Promise<Rig> {
-    const cluster = await startCluster({ nodes: 3 });
-    const client = await connect({ addresses: cluster.addresses });
-    const textClient = connectText(cluster.node(1).address);
+  static async start(directory: string, hasTls: boolean): Promise<Rig> {
+    const settings = hasTls ? { httpTls: 'required' } : {};
+    const cluster = await startCluster({ nodes: 3, tls: hasTls, settings });
+    const { addresses, tls } = cluster;
+    const client = await connect({ addresses, tls });
+    const textClient = connectText(cluster.node(1).address, { tls });
     const store = await openStore({ directory: path.join(directory, 'store') });
     return new Rig({ cluster, client, text: textClient, store }, directory);
   }
 
   /** Another cluster, of one node. The first call starts it. */
   secondCluster(): Promise<TestCluster> {
-    return (this.#second ??= startCluster());
+    return (this.#second ??= startCluster({ tls: this.cluster.tls !== false }));
   }
 
   /** Runs `walrus` in a new process. @returns its output. */
   cli(line: string, input = ''): Promise<string> {
-    const env = { ...process.env, WALRUS_ADDR: this.cluster.bootstrapServers };
+    const { bootstrapServers, caFile } = this.cluster;
+    const tls = { WALRUS_TLS: String(caFile !== undefined), WALRUS_TLS_CA_FILE: caFile };
+    const env = { ...process.env, WALRUS_ADDR: bootstrapServers, ...tls };
     return run(process.execPath, [WALRUS, ...line.split(' ')], { env, input });
   }
 
   /** @returns its output. */
   kcat(line: string): Promise<string> {
-    return run('kcat', ['-b', this.cluster.bootstrapServers, '-q', ...line.split(' ')]);
+    const { bootstrapServers, caFile } = this.cluster;
+    const tls = caFile === undefined ? [] : ['-F', this.writeKafkaConfig()];
+    return run('kcat', ['-b', bootstrapServers, ...tls, '-q', ...line.split(' ')]);
+  }
+
+  /** Writes how librdkafka and a mirror connect. @returns the file's path. */
+  writeKafkaConfig(): string {
+    const { caFile } = this.cluster;
+    const file = path.join(this.#directory, 'client.properties');
+    const tls = `security.protocol=SSL\nssl.ca.location=${caFile}\n`;
+    fs.writeFileSync(file, caFile === undefined ? 'security.protocol=PLAINTEXT\n' : tls);
+    return file;
   }
 
   /** Calls the HTTP API, with POST if there is a body. A string is sent as it is. */
   async http<Response>(route: string, body?: object | string): Promise<Response> {
-    const request = http.request(`http://${this.cluster.node(1).httpAddress}/api/v1${route}`, {
+    const origin = `${this.cluster.tls ? 'https' : 'http'}://${this.cluster.node(1).httpAddress}`;
+    const request = http.request(`${origin}/api/v1${route}`, {
       method: body === undefined ? 'GET' : 'POST',
       headers: { 'content-type': 'application/json' },
       agent: this.#agent,
