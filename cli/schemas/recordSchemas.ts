@@ -11,7 +11,7 @@ const CACHED_COUNT_MAX = 200;
 export class RecordSchemas<Codec> {
   readonly #registry: RegistryClient;
   readonly #create: (schema: RecordSchema) => Codec;
-  readonly #cached = new Map<string, Codec>();
+  readonly #cached = new Map<number | string, Codec>();
 
   constructor(registry: RegistryClient, create: (schema: RecordSchema) => Codec) {
     this.#registry = registry;
@@ -23,7 +23,7 @@ export class RecordSchemas<Codec> {
    * @throws {WalrusError} SCHEMA_NOT_FOUND, INVALID_SCHEMA, or why the registry has failed.
    */
   async get(id: number | string, subject?: string): Promise<Codec> {
-    const key = `${id} ${subject}`;
+    const key = subject === undefined ? id : `${id} ${subject}`;
     const cached = this.#cached.get(key);
     if (cached !== undefined) return cached;
     const found = await this.#registry.readSchema(id, subject);

@@ -68,8 +68,8 @@ class Reader {
   }
 
   #pick<Item>(items: readonly Item[], what: string): Item {
-    const index = this.#input.zigzag();
-    const item = items[Number(index)];
+    const index = this.#input.smallZigzag();
+    const item = items[index];
     if (item === undefined) throw new FieldError(`the schema has no ${what} ${index}`);
     return item;
   }
@@ -77,7 +77,7 @@ class Reader {
   #readBlocks<Item>(read: (index: number) => Item): Item[] {
     const input = this.#input;
     const items: Item[] = [];
-    for (let count = Number(input.zigzag()); count !== 0; count = Number(input.zigzag())) {
+    for (let count = input.smallZigzag(); count !== 0; count = input.smallZigzag()) {
       if (count < 0) input.zigzag(); // the block's size
       for (let left = Math.abs(count); left > 0; left -= 1) items.push(read(items.length));
     }
@@ -86,7 +86,7 @@ class Reader {
 }
 
 function readString(input: Input): string {
-  return decodeUtf8Lossy(input.take(input.zigzag()));
+  return decodeUtf8Lossy(input.take(input.smallZigzag()));
 }
 
 function readPrimitive(input: Input, type: AvroType): unknown {
@@ -95,6 +95,6 @@ function readPrimitive(input: Input, type: AvroType): unknown {
   if (type.kind === 'float') return exact(input.float());
   if (type.kind === 'double') return exact(input.view(8).getFloat64(0, true));
   if (type.kind === 'string') return readString(input);
-  if (type.kind === 'bytes') return shownBytes(input.take(input.zigzag()), type);
+  if (type.kind === 'bytes') return shownBytes(input.take(input.smallZigzag()), type);
   return shownNumber(input.zigzag(), type);
 }

@@ -20,6 +20,8 @@ import {
 } from './values.ts';
 
 const LISTED_COUNT_MAX = 10;
+/** By the fields of a record type. */
+const FIELD_NAMES = new WeakMap<object, ReadonlySet<string>>();
 
 /** A missing field gets its default. @throws {FieldError} */
 export function encodeAvro(type: AvroType, value: unknown): Uint8Array {
@@ -136,21 +138,24 @@ class Writer {
   #writeEnum({ symbols }: AvroKind<'enum'>, value: unknown): void {
     const index = symbols.findIndex((symbol) => symbol === value);
     if (index < 0) throw mismatch(listed(symbols), value);
-    this.#output.sint64(index);
+    this.#output.sint32(index);
   }
 
   #writeBlock(element: AvroType, entries: readonly (readonly [string | number, unknown])[]): void {
-    if (entries.length > 0) this.#output.sint64(entries.length);
+    if (entries.length > 0) this.#output.sint32(entries.length);
     for (const [step, item] of entries) {
       if (typeof step === 'string') this.#writeString(step);
       inField(step, () => this.write(element, item));
     }
-    this.#output.sint64(0);
+    this.#output.sint32(0);
   }
 
   #writeRecord({ name, fields }: AvroKind<'record'>, value: unknown): void {
     const given = toFields(value);
-    const names = new Set(fields.map((field) => field.name));
+    const names = FIELD_NAMES.getOrInsertComputed(
+      fields,
+      () => new Set(fields.map((field) => field.name)),
+    );
     const unknown = Object.keys(given).find((each) => !names.has(each));
     if (unknown !== undefined) throw FieldError.at(unknown, `${name} has no such field`);
     for (const field of fields) {
@@ -167,19 +172,21 @@ class Writer {
     const named = this.#isDefault ? undefined : namedBranch(union, value);
     const inner = named === undefined ? value : toFields(value)[named.name];
     const byValue = this.#isDefault ? union.branches : candidatesFor(union, value);
-    const failures: FieldError[] = [];
-    for (const branch of named === undefined ? byValue : [named]) {
+    const only = named ?? (byValue.length === 1 ? byValue[0] : undefined);
+    if (only !== undefined) {
+      this.#output.sint32(union.branches.indexOf(only));
+      this.write(only, inner);
+      return;
+    }
+    for (const branch of byValue) {
       try {
         const bytes = this.#encode(branch, inner, this.#isDefault);
-        this.#output.sint64(union.branches.indexOf(branch)).raw(bytes);
+        this.#output.sint32(union.branches.indexOf(branch)).raw(bytes);
         return;
       } catch (error) {
         if (!(error instanceof FieldError)) throw error;
-        failures.push(error);
       }
     }
-    const [only, ...others] = failures;
-    if (only !== undefined && others.length === 0) throw only;
     const expected = listed(union.branches.map(({ name }) => name));
     throw new FieldError(
       `it does not match ${expected}: for details, write it as {"BRANCH": value}`,

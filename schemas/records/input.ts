@@ -4,6 +4,8 @@ import { FieldError } from './values.ts';
 const VARINT_BITS_MAX = 70n;
 const FLOAT_DIGITS_MAX = 9;
 const TOO_SHORT = 'the payload ends too early for this schema';
+/** A new view for each number would take longer than the rest of its field. */
+const NUMBER_VIEW = new DataView(new ArrayBuffer(8));
 
 export class Input {
   readonly #bytes: Uint8Array;
@@ -35,9 +37,10 @@ export class Input {
     return this.#bytes.subarray(this.#at, (this.#at = end));
   }
 
-  view(count: number): DataView {
-    const { buffer, byteOffset } = this.take(count);
-    return new DataView(buffer, byteOffset, count);
+  /** Returns the next four or eight bytes. They are valid until the next call. */
+  view(count: 4 | 8): DataView {
+    for (let at = 0; at < count; at += 1) NUMBER_VIEW.setUint8(at, this.#byte());
+    return NUMBER_VIEW;
   }
 
   /** With no more digits than 32 bits have: 0.1, and not 0.10000000149. */
@@ -72,6 +75,14 @@ export class Input {
   zigzag(): bigint {
     const value = this.varint();
     return (value >> 1n) ^ -(value & 1n);
+  }
+
+  /** As `zigzag`, for a length or an index, which mostly has one byte. */
+  smallZigzag(): number {
+    const byte = this.#bytes[this.#at] ?? 0x80;
+    if (byte >= 0x80) return Number(this.zigzag());
+    this.#at += 1;
+    return (byte >> 1) ^ -(byte & 1);
   }
 }
 

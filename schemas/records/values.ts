@@ -149,6 +149,8 @@ export function numberText(value: unknown): string {
 
 /** Also takes a string, which is how long integers are shown. */
 export function toInteger(value: unknown, bits: 32 | 64, isSigned = true): bigint {
+  // Most integers fit every type.
+  if (typeof value === 'number' && (value & 0x7fffffff) === value) return BigInt(value);
   const text = numberText(value);
   const integer = /^-?\d{1,20}$/.test(text) ? BigInt(text) : null;
   const fit = (whole: bigint): bigint =>

@@ -10,6 +10,9 @@ const NEVER_ESCAPED = /^[\w .,:@-]*$/;
  * the byte of a backslash.
  */
 const ESCAPE = /\\(?:u[\da-fA-F]{4}|["/\\])/g;
+const ASCII = /^[ -~]*$/;
+/** The other letters whose upper case is in ASCII. */
+const ASCII_IN_UPPER_CASE = ['ß', 'ı', 'ſ', 'ﬀ', 'ﬁ', 'ﬂ', 'ﬃ', 'ﬄ', 'ﬅ', 'ﬆ'];
 
 /** Returns a test for whether bytes contain a text. */
 export function matcherOf(
@@ -22,13 +25,24 @@ export function matcherOf(
   const isIn = (whole: string): boolean =>
     isFolded ? whole.toUpperCase().includes(upper) : whole.includes(text);
   const part = viewOf(encodeUtf8(text));
+  const mayBeIn = foldedPrefilterOf(upper);
   const mayBeEscaped = !NEVER_ESCAPED.test(text);
   return (bytes) => {
     if (bytes === null) return false;
-    if (isFolded ? isIn(decodeUtf8Lossy(bytes)) : viewOf(bytes).includes(part)) return true;
+    if (isFolded ? mayBeIn(bytes) && isIn(decodeUtf8Lossy(bytes)) : viewOf(bytes).includes(part))
+      return true;
     if (!mayBeEscaped || !viewOf(bytes).includes(BACKSLASH)) return false;
     return isIn(decodeUtf8Lossy(bytes).replace(ESCAPE, characterOf));
   };
+}
+
+/** Rules bytes out for a search in ASCII, without decoding them or changing their case. */
+function foldedPrefilterOf(upper: string): (bytes: Uint8Array) => boolean {
+  if (!ASCII.test(upper)) return () => true;
+  const letters = ASCII_IN_UPPER_CASE.filter((letter) => upper.includes(letter.toUpperCase()));
+  const signs = [upper, ...letters].map((each) => viewOf(encodeUtf8(each)).toString('latin1'));
+  const pattern = new RegExp(signs.map((each) => RegExp.escape(each)).join('|'), 'i');
+  return (bytes) => pattern.test(viewOf(bytes).toString('latin1'));
 }
 
 function characterOf(escape: string): string {
