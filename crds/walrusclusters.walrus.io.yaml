@@ -1252,9 +1252,9 @@ spec:
                       minimum: 0
                       maximum: 8
                       type: integer
-                      description: "Threads for the sockets and TLS of clients, and of bulk data between nodes, on Linux. With four CPUs or
-                        more, two of them speed up bulk writes over TLS. Lone requests can get slower, and each thread
-                        takes memory. From 0 to 8. Default: 0."
+                      description: "Threads for the sockets and TLS of clients, and of bulk data between nodes. On Linux, the default is 2
+                        from four CPUs, 3 from eight, and at most one for each 512MiB of a memory limit. It is 0 with
+                        fewer CPUs, or under 1GiB. From 0 to 8. Default: 0."
                 placement:
                   type: object
                   default:
@@ -1326,9 +1326,9 @@ spec:
                       minimum: 1
                       maximum: 33
                       type: integer
-                      description: The most nodes on one host. A node uses about one core, so set this to use large hosts, and set replicas to
-                        this number times the number of hosts. The nodes of a host are restarted, drained and replaced
-                        together. It takes precedence over allowSharedHosts.
+                      description: The most nodes on one host. A node uses one to four cores, so set this to use large hosts, and set replicas
+                        to this number times the number of hosts. The nodes of a host are restarted, drained and
+                        replaced together. It takes precedence over allowSharedHosts.
                     allowSharedHosts:
                       default: false
                       type: boolean

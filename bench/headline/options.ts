@@ -17,6 +17,7 @@ const SCALING = { setups: '3,6,9,12,3-tls', only: 'commit-1,read-100,write-100,f
 const SIZING = { setups: '3,6,12,3-tls', only: 'node-fixed,node-read' };
 const CAPPED = { setups: '3,3-tls', only: 'commit-1,capped' };
 const PRESETS = { headline: {}, scaling: SCALING, sizing: SIZING, capped: CAPPED };
+/** What a node has by default on a host with four cores. */
 const CAPPED_ARGS = ['--io-threads=2'];
 const NODE_COUNT_MAX = 24;
 const MEASURING_OPTIONS = [

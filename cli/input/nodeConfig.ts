@@ -1,19 +1,25 @@
 /** Reads a node's settings from its flags, its environment and its configuration file. */
+import os from 'node:os';
 import process from 'node:process';
 import { WalrusError } from '../../base/errors.ts';
 import { commandFlags, resolveConfig } from '../../node/config/config.ts';
 import { memoryLimitBytes } from '../../node/io/process/containerMemory.ts';
 import { fileProblem } from '../../client/io/userFile.ts';
 
-/** Returns the settings, with what is wrong with them. */
+/**
+ * Returns the settings, with what is wrong with them.
+ * @param cpuCount - For the default of I/O threads, which are tested only on Linux.
+ */
 export async function readNodeConfig(
   argv: readonly string[],
   env = process.env,
+  cpuCount = process.platform === 'linux' ? os.availableParallelism() : 1,
 ): Promise<ReturnType<typeof resolveConfig>> {
   const input = { argv, env };
   return resolveConfig({
     ...input,
     memoryLimitBytes: memoryLimitBytes(),
+    cpuCount,
     ...(await fileOf(commandFlags(input).configPath)),
   });
 }

@@ -14,7 +14,7 @@ const PORTS_PER_NODE = 3;
 export const WALRUS = path.resolve(import.meta.dirname, '../../cli/walrus.mjs');
 export const NODE_COMMAND: readonly string[] = [WALRUS, 'node'];
 
-/** A node has no I/O threads by default, so tests that must cover them give this. */
+/** A small machine has no I/O threads by default, so tests that must cover them give this. */
 export const WITH_IO_THREADS = '--io-threads=2';
 
 export interface NodePorts {

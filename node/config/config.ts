@@ -8,7 +8,7 @@ import { peerSecretProblems } from './accessMode.ts';
 import { impliedProtectionProblems } from './impliedProtection.ts';
 import type { Parsed } from './kinds.ts';
 import { listenerProblems, listenersOf } from './listenerSecurity.ts';
-import { defaultInFlightBytes } from './memoryLimit.ts';
+import { defaultInFlightBytes, defaultIoThreads } from './memoryLimit.ts';
 import { openPortProblems } from './openPorts.ts';
 import { portProblems } from './ports.ts';
 import { NO_LESS_THAN, SETTING_NAMES, flagsOf, settingOf } from './settings.ts';
@@ -30,6 +30,8 @@ export interface ConfigInput {
   readonly file?: { readonly path: string; readonly content: string };
   /** Of the container. Default: none. */
   readonly memoryLimitBytes?: number;
+  /** How many CPUs the process may use. Default: one. */
+  readonly cpuCount?: number;
 }
 
 export interface ResolvedConfig {
@@ -70,7 +72,7 @@ export function resolveConfig(input: ConfigInput): ResolvedConfig {
     sources[name] = given?.source ?? 'default';
     if (!parsed.ok) problems.push(parsed.problem);
   }
-  deriveDefaults(values, sources, input.memoryLimitBytes ?? Infinity);
+  deriveDefaults(values, sources, input);
   const settings = values as NodeSettings;
   const isGiven = (name: SettingName): boolean => sources[name] !== 'default';
   problems.push(
@@ -88,8 +90,10 @@ export function resolveConfig(input: ConfigInput): ResolvedConfig {
 function deriveDefaults(
   values: Partial<Record<SettingName, unknown>>,
   sources: Partial<Record<SettingName, string>>,
-  memoryLimitBytes: number,
+  { memoryLimitBytes = Infinity, cpuCount = 1 }: ConfigInput,
 ): void {
+  if (sources.ioThreads === 'default')
+    values.ioThreads = defaultIoThreads(cpuCount, memoryLimitBytes);
   if (sources.maxNodeInFlightBytes === 'default')
     values.maxNodeInFlightBytes = defaultInFlightBytes(memoryLimitBytes);
   // A limit that is not set follows the one that it must not be below.

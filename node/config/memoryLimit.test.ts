@@ -66,3 +66,15 @@ test.each([
     kafkaRequest * MIB,
   ]);
 });
+
+test.each([
+  [3, Infinity, 0],
+  [4, Infinity, 2],
+  [64, Infinity, 3],
+  [64, GIB, 2],
+  [64, 768 * MIB, 0],
+])('a node with %i CPUs and a limit of %d bytes has %i I/O threads', (cpuCount, limit, count) => {
+  const machine = { env: {}, cpuCount, memoryLimitBytes: limit };
+  expect(resolveConfig({ ...machine, argv: [] }).settings.ioThreads).toBe(count);
+  expect(resolveConfig({ ...machine, argv: ['--io-threads=1'] }).settings.ioThreads).toBe(1);
+});

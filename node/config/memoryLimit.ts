@@ -34,6 +34,23 @@ export function defaultInFlightBytes(limitBytes: number): number {
   return Math.min(IN_FLIGHT_BYTES_MAX, Math.ceil((IN_FLIGHT_SHARE * limitBytes) / MIB) * MIB);
 }
 
+/** With fewer CPUs, I/O threads would only take time from the event loop. */
+const IO_CPU_COUNT_MIN = 4;
+/** With TLS, one thread is nearly as busy as the loop, so it takes two. A fourth would idle. */
+const IO_THREAD_COUNT_MAX = 3;
+/** The memory limit that allows one more thread. */
+const IO_THREAD_LIMIT_BYTES = 512 * MIB;
+
+/** The default of `ioThreads`. */
+export function defaultIoThreads(cpuCount: number, limitBytes: number): number {
+  const count = Math.min(
+    IO_THREAD_COUNT_MAX,
+    1 + Math.floor(cpuCount / IO_CPU_COUNT_MIN),
+    Math.floor(limitBytes / IO_THREAD_LIMIT_BYTES),
+  );
+  return count < 2 ? 0 : count;
+}
+
 /** The size of the memory that the event loop shares with I/O threads. */
 export function sharedRegionBytes({ maxNodeInFlightBytes }: NodeSettings): number {
   return Math.ceil((1.5 * Math.min(maxNodeInFlightBytes, IN_FLIGHT_BYTES_MAX)) / MIB) * MIB;

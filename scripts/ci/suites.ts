@@ -85,7 +85,7 @@ export const KUBERNETES_MINUTES: Readonly<Record<string, number>> = {
 /** These start a cluster of their own, named `hosts`. */
 const OWN_CLUSTER = /^kubernetes\/(emptyVolumes|events|hosts|nodesPerHost|pool.*|returningHosts)$/;
 
-/** A node has no I/O threads by default, so these run a second time with them. */
+/** A small machine has no I/O threads by default, so these run a second time with them. */
 const WITH_THREADS = {
   faults: { minutes: 3, command: 'npm run chaos -- --scenario faults --seed 2' },
   bank: { minutes: 2, command: 'npm run chaos -- --scenario bank --seed 2' },

@@ -47,9 +47,9 @@ export const LIMITS = {
     min: 0,
     max: 8,
     description:
-      'Threads for the sockets and TLS of clients, and of bulk data between nodes, on Linux. ' +
-      'With four CPUs or more, two of them speed up bulk writes over TLS. Lone requests can get ' +
-      'slower, and each thread takes memory.',
+      'Threads for the sockets and TLS of clients, and of bulk data between nodes. On Linux, the ' +
+      'default is 2 from four CPUs, 3 from eight, and at most one for each 512MiB of a memory ' +
+      'limit. It is 0 with fewer CPUs, or under 1GiB.',
   }),
   maxPeerQueueBytes: bytes({
     default: 64 * MIB,

@@ -51,7 +51,7 @@ export const placement = object({
   ),
   nodesPerHost: Type.Optional(
     described(
-      'The most nodes on one host. A node uses about one core, so set this to use large hosts, and set replicas to this number times the number of hosts. The nodes of a host are restarted, drained and replaced together. It takes precedence over allowSharedHosts.',
+      'The most nodes on one host. A node uses one to four cores, so set this to use large hosts, and set replicas to this number times the number of hosts. The nodes of a host are restarted, drained and replaced together. It takes precedence over allowSharedHosts.',
       Type.Integer({ minimum: 1, maximum: 33 }),
     ),
   ),
