@@ -26,6 +26,7 @@ import { SCHEMA_LOOKUP } from './items/schemaLookup.ts';
 import { ScaleOut } from './items/scaleOut.ts';
 import { SPOOL_ITEMS } from './items/spool.ts';
 import { WAITING_JOB_ITEMS } from './items/waitingJobs.ts';
+import { runLone } from './lone.ts';
 import { parseOptions, usage } from './options.ts';
 import { stopAll } from './processes.ts';
 import { QuietMachine } from './quiet.ts';
@@ -173,4 +174,5 @@ if (word === '--headline') await runHeadline(rest, machineOf(conditions()));
 else if (word === '--everyday' || word === '--capacity')
   await runServices(word, rest, machineOf(conditions()));
 else if (word === '--interfaces') await runInterfaces(rest, machineOf(conditions()));
+else if (word === '--lone') await runLone(rest, machineOf(conditions()));
 else await main(process.argv.slice(2));

@@ -22,6 +22,7 @@ export function usage(items: readonly string[]): string {
   --everyday           the same for many small producers, and consumers that wait at the tail
   --capacity           the same at rising rates, until latency bends
   --interfaces         as the first option: each feature through each interface; has its own --help
+  --lone               as the first option: the latency of one record, job or transaction; has its own --help
   --only NAME[,NAME]   only these items, or those whose names begin so; default: append, durable and topics
   --no-write           with bullmq or backlog: leaves the manual as it is
   --seconds N          about how long one leg lasts, default 3
