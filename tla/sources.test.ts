@@ -85,6 +85,7 @@ describe('the table of actions', () => {
     ['Metadata', ['Metadata.tla']],
     ['Rewrite', ['Rewrite.tla']],
     ['Markers', ['Markers.tla']],
+    ['Locks', ['Locks.tla']],
     ['Lease', ['Lease.tla']],
     ['Cuts', ['Cuts.tla']],
   ])('%s lists exactly the actions of its specification', (section, files) => {

@@ -33,6 +33,8 @@ export const FEATURES = {
   timedReplacement: 11,
   /** The topic config `queue.holds`, instead of a queue's mode, holds retention and partitions. */
   queueHolds: 11,
+  /** A job can be locked before its record is committed, and a seal withdraws such locks. */
+  earlyLocks: 11,
 } as const;
 
 export type Feature = keyof typeof FEATURES;

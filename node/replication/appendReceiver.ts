@@ -37,12 +37,19 @@ export class AppendReceiver {
   readonly #options: ReplicaHostOptions;
   readonly #replicas: HostedReplicas;
   readonly #setCommitted: SetCommitted;
+  readonly #onAppended: (segmentId: SegmentId) => void;
   #isStopped = false;
 
-  constructor(options: ReplicaHostOptions, replicas: HostedReplicas, setCommitted: SetCommitted) {
+  constructor(
+    options: ReplicaHostOptions,
+    replicas: HostedReplicas,
+    setCommitted: SetCommitted,
+    onAppended: (segmentId: SegmentId) => void,
+  ) {
     this.#options = options;
     this.#replicas = replicas;
     this.#setCommitted = setCommitted;
+    this.#onAppended = onAppended;
   }
 
   get #diskId(): string {
@@ -124,6 +131,7 @@ export class AppendReceiver {
     if (isKnown) this.#setCommitted(message.segmentId, message.highWatermark);
     if (status === 'OK') {
       this.#respond(address, found);
+      if (message.batches.length > 0) this.#onAppended(message.segmentId);
     } else {
       found.leaderAddress = address;
       this.#acknowledge(found, status);

@@ -53,6 +53,7 @@ export class ReplicaHost {
   #replayBudget: ReplayBudget | null = null;
   readonly #folds: ProducerFolds;
   #onCommitted: CommittedListener = () => undefined;
+  #onAppended: (segmentId: SegmentId) => void = () => undefined;
 
   constructor(options: ReplicaHostOptions) {
     this.#options = options;
@@ -64,6 +65,7 @@ export class ReplicaHost {
       { ...options, clock },
       this.#replicas,
       (segmentId, highWatermark) => this.setCommitted(segmentId, highWatermark),
+      (segmentId) => this.noteAppended(segmentId),
     );
     this.#folds = new ProducerFolds(options.clock);
   }
@@ -128,6 +130,21 @@ export class ReplicaHost {
   /** Sets the one listener for every segment's high watermark. */
   onCommitted(listener: CommittedListener): void {
     this.#onCommitted = listener;
+  }
+
+  /** Sets the one listener for records that reach an open segment, before their commit. */
+  onAppended(listener: (segmentId: SegmentId) => void): void {
+    this.#onAppended = listener;
+  }
+
+  noteAppended(segmentId: SegmentId): void {
+    this.#onAppended(segmentId);
+  }
+
+  /** The replica, if it has uncommitted records, and they begin at an offset. */
+  replicaBeyond(segmentId: SegmentId, from: number): Replica | null {
+    const hosted = this.#replicas.loaded(segmentId);
+    return hosted?.highWatermark === from && hosted.replica.tail > from ? hosted.replica : null;
   }
 
   replica(segmentId: SegmentId): Replica | undefined {

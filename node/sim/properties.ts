@@ -39,6 +39,7 @@ export const PROPERTIES = [
   'StaysAcknowledged',
   'OneLock',
   'LocksBounded',
+  'JobsExist',
   'JobsFinish',
   'JobsRunOnce',
   'KeyOrder',

@@ -22,6 +22,7 @@ import { checkEmptySegments } from './checkers/emptySegments.ts';
 import { checkCursorOrder, checkSharedCursor } from './checkers/sharedCursor.ts';
 import { watchElections } from './checkers/electionSafety.ts';
 import { watchBlocking } from './checkers/loopNeverWaits.ts';
+import { watchEarlyLocks } from './checkers/earlyLocks.ts';
 import { watchLease } from './checkers/leaseHeld.ts';
 import { checkSignals } from './checkers/signals.ts';
 import { SpreadChecker } from './checkers/spread.ts';
@@ -132,6 +133,7 @@ class SimRun {
       this.#safety.watch(machine.nodeId, parts);
       const report = (violation: Violation): void => void this.#cluster.bugs.push(violation);
       watchElections(this.#leaders, parts, report);
+      watchEarlyLocks(parts, report);
       const { nodeId } = machine;
       const clock = assertDefined(machine.clock, 'A machine that opens runs');
       watchBlocking(machine, clock, report);

@@ -54,7 +54,7 @@ import {
   promotedUnaware,
   putBackVoter,
 } from './voterScenarios.ts';
-import { troubledGroups } from './workloads/scenarios.ts';
+import { troubledGroups, troubledQueue } from './workloads/scenarios.ts';
 
 /** Returns how long the scenario takes, after which its faults end; null if it cannot run now. */
 type Scenario = (stage: Stage) => number | null;
@@ -233,7 +233,7 @@ export const SCENARIOS = {
   /** A short run, whose bucket then goes through several disasters. */
   disasters: () => null,
   /** A queue, or a KIP-848 group, meets failovers, drains, full disks, rot and late proposals. */
-  troubledQueue: troubledGroups,
+  troubledQueue,
   troubledOrder: troubledGroups,
   troubledSchedule: troubledGroups,
   troubledConsumers: troubledGroups,

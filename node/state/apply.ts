@@ -172,6 +172,7 @@ function dispatch(state: MutableMetadata, command: Command): ApplyResult {
     case 'UpdateSharesAndFailures':
     case 'UpdateSharesAndRanges':
     case 'UpdateJobs':
+    case 'UpdateJobsEarly':
     case 'DeleteShares':
     case 'AlterGroupConfigs':
       return applyShareCommand(state, command);

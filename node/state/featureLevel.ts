@@ -74,6 +74,7 @@ const COMMAND_FEATURES: { readonly [T in CommandType]?: EarlierFeature | Feature
   UpdateSharesAndFailures: 'failedRecords',
   UpdateSharesAndRanges: 'failedRanges',
   UpdateJobs: 'jobQueues',
+  UpdateJobsEarly: 'earlyLocks',
   StageJobs: 'jobQueues',
   AcceptLoss: 'acceptedLoss',
   DeclarePolicies: 'nodePolicies',

@@ -4,7 +4,7 @@
  * Records are immutable and replaced as a whole.
  */
 import { innerMap } from '../../base/innerMap.ts';
-import type { LogIndex } from '../../base/units.ts';
+import type { LogIndex, SegmentId } from '../../base/units.ts';
 import { type OffsetRange, sizeOf } from './offsetRanges.ts';
 import {
   type PendingPages,
@@ -66,6 +66,18 @@ export interface JobChanges extends RangeChanges {
   readonly waiting?: WaitingJobs | undefined;
 }
 
+/** Says that an update locks records of a segment that may not be committed yet (Q10). */
+export interface EarlyLock {
+  readonly segmentId: SegmentId;
+  /** The offset after the last of them. */
+  readonly endOffset: number;
+}
+
+/** The changes of an update from feature level 11. */
+export interface EarlyChanges extends JobChanges {
+  readonly early?: EarlyLock | undefined;
+}
+
 export interface ShareProgress extends ShareName {
   /** The index of the command that set it last. */
   readonly changedAt: LogIndex;
@@ -83,6 +95,8 @@ export interface ShareProgress extends ShareName {
   readonly waiting?: WaitingJobs | undefined;
   /** Below this offset, any record replaces a scheduled job of its key, as it did at level 10. */
   readonly untimedReplaceTo?: number | undefined;
+  /** The last segment in which records were locked before their commit. */
+  readonly earlyIn?: SegmentId | undefined;
 }
 
 /** The difference from the progress that was set at `expectedAt`. */
@@ -125,6 +139,7 @@ export type ShareCommand =
       readonly updates: readonly (ShareUpdate & RangeChanges)[];
     }
   | { readonly type: 'UpdateJobs'; readonly updates: readonly (ShareUpdate & JobChanges)[] }
+  | { readonly type: 'UpdateJobsEarly'; readonly updates: readonly (ShareUpdate & EarlyChanges)[] }
   | {
       readonly type: 'DeleteShares';
       readonly group: string;

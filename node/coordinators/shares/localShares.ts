@@ -3,6 +3,7 @@ import { assertDefined } from '../../../base/assert.ts';
 import type { Timer } from '../../../base/system/clock.ts';
 import { WalrusError } from '../../../base/errors.ts';
 import { quoted } from '../../../base/text/quoting.ts';
+import type { SegmentId } from '../../../base/units.ts';
 import {
   type FailJobRequest,
   type FailedAction,
@@ -23,6 +24,7 @@ import { type FailedSelection, hasFailedBefore } from './failedRecords.ts';
 import type { DeadLetters } from './deadLetters.ts';
 import type { Dispatcher } from './dispatcher.ts';
 import { type Demand, OpenDemand } from './demand.ts';
+import { EarlyRecords } from './earlyRecords.ts';
 import { IdleShares } from './idleShares.ts';
 import { shareLeaderOf } from './shareLeader.ts';
 import { type ReadAllowance, ShareReads } from './shareLog.ts';
@@ -107,6 +109,7 @@ export class LocalShares {
       context,
       progress,
       reads: new ShareReads(context, fetcher),
+      early: new EarlyRecords(context, progress),
       store: new ShareStore(context),
       offsets,
       deadLetters,
@@ -119,8 +122,21 @@ export class LocalShares {
     context.drain.waitForJobs(() =>
       [...this.#loaded.values()].some((each) => each.hasRunningJobs && each.isCurrent),
     );
+    context.host.onAppended((segmentId) => this.#offerEarly(segmentId));
     context.metadata.onApplied(() => this.#sweepLater());
     this.#sweepLater();
+  }
+
+  /** Wakes the workers that wait for a partition, which may lock its new records early (Q10). */
+  #offerEarly(segmentId: SegmentId): void {
+    if (this.#loaded.size === 0) return;
+    const { segments, shares } = this.#services.context.metadata.state;
+    const segment = segments.get(segmentId);
+    if (segment === undefined || !shares.isConsumed(segment)) return;
+    for (const share of shares.ofPartition(segment)) {
+      const partition = this.#loaded.get(shareKey(share));
+      if (partition?.dispatcher === null) for (const waiter of partition.waiters) waiter();
+    }
   }
 
   newLockId(): string {
@@ -173,9 +189,9 @@ export class LocalShares {
       if (delivery !== null) {
         const onUnconfirmed = request.onLocked(name, delivery);
         writes.push(
-          partition.store().then((isStored) => {
-            results.set(name, isStored ? delivery : notShareLeader(name));
-            if (!isStored) onUnconfirmed();
+          this.#confirm(partition, delivery).then((result) => {
+            if (result !== null) results.set(name, result);
+            if (result !== delivery) onUnconfirmed();
           }),
         );
       } else if (partition.log.failure !== null) results.set(name, partition.log.failure);
@@ -185,6 +201,23 @@ export class LocalShares {
     await Promise.all(writes);
     const lacksMemory = demand.records === 0 && demand.takenCount === 0;
     return { results, lacksMemory, lacksSlots: demand.lacksSlots };
+  }
+
+  /**
+   * Waits until a delivery's locks are stored (Q1), and its records committed (Q10).
+   * @returns null if those are not, so that the worker keeps waiting.
+   */
+  async #confirm(
+    partition: SharePartition,
+    delivery: LockedDelivery,
+  ): Promise<LockedDelivery | WalrusError | null> {
+    const { name } = partition;
+    const [isStored, isCommitted] = await Promise.all([
+      partition.store(),
+      delivery.early === null || this.#services.early.whenCommitted(name, delivery.early),
+    ]);
+    if (!isCommitted) return null;
+    return isStored ? delivery : notShareLeader(name);
   }
 
   /**

@@ -85,7 +85,7 @@ export class QueueRouter {
   readonly #local: LocalShares;
   readonly #admin: ShareAdmin;
   /** All receives of a queue share one watch for each leader. */
-  readonly #watches = new Map<string, Promise<void>>();
+  readonly #watches = new Map<string, Promise<Led['leader']>>();
   readonly #watchers = new KeyedSemaphore(WAKE_COUNT_MAX);
   #receiveCount = 0;
 
@@ -121,10 +121,11 @@ export class QueueRouter {
     const { clock } = this.#context;
     const deadlineMs = clock.monotonicMs() + Math.min(maxWaitMs, WAIT_MS_MAX);
     const nothing = { lockId: '', lockDurationMs: 0, nodeId: 0, deliveries: [] };
+    let waker: Led['leader'] = null;
     for (let { mayCreate } = request; ; mayCreate = false) {
       await this.#admin.start(group, topic, mayCreate ? 'walrus' : 'none');
       if (request.maxRecords === 0 || !reservation.mayWait) return nothing;
-      const leaders = this.#leadersOf(request);
+      const leaders = this.#leadersOf(request, waker);
       const result = await admit(() => this.#acquireFromAny(leaders, request, reservation));
       if (result === null) continue; // the next attempt waits for that memory
       if (!Array.isArray(result)) return { ...result, mayPostpone: true };
@@ -135,11 +136,10 @@ export class QueueRouter {
       if (failure !== undefined) throw failure;
       if (leftMs <= 0) return nothing;
       const permit = this.#watchers.request(`${topic}/${group}`);
-      const woken = permit.granted.then(() =>
-        result.length > 0
-          ? sleep(clock, RETRY_MS)
-          : Promise.race(leaders.map((each) => this.#watch(each))),
-      );
+      const woken = permit.granted.then(async () => {
+        if (result.length > 0) await sleep(clock, RETRY_MS);
+        else waker = await Promise.race(leaders.map((each) => this.#watch(each)));
+      });
       await reservation.until(clock, Math.ceil(leftMs), woken);
       clock.defer(() => permit.release()); // so that the next one sees what this one leaves
     }
@@ -147,8 +147,9 @@ export class QueueRouter {
 
   /**
    * Each receive begins with another partition. The step is irrational, so no rhythm starves one.
+   * @param waker - The leader that has ended the wait, which is asked before the others.
    */
-  #leadersOf({ group, topic }: ReceiveRequest): Led[] {
+  #leadersOf({ group, topic }: ReceiveRequest, waker: Led['leader']): Led[] {
     const count = this.#router.knownTopic(topic)?.partitions.length ?? 0;
     this.#receiveCount += 1;
     const first = Math.floor(((this.#receiveCount * Math.SQRT2) % 1) * count);
@@ -156,7 +157,9 @@ export class QueueRouter {
     const byLeader = Map.groupBy(all, (partition) =>
       shareLeaderOf(this.#context, { topic, partition }),
     );
-    return [...byLeader].map(([leader, partitions]) => ({ group, topic, partitions, leader }));
+    return [...byLeader]
+      .map(([leader, partitions]) => ({ group, topic, partitions, leader }))
+      .sort((a, b) => Number(b.leader === waker) - Number(a.leader === waker));
   }
 
   /** @returns the first records, or else the failures; null if they need more memory. */
@@ -244,6 +247,7 @@ export class QueueRouter {
       records,
       bytes,
       confirmsEnd,
+      mayLockEarly: !confirmsEnd,
       freeSlots: request.freeSlots,
       worker: request.worker,
       maxWaitMs: 0,
@@ -267,12 +271,13 @@ export class QueueRouter {
     };
   }
 
-  #watch(led: Led): Promise<void> {
+  #watch(led: Led): Promise<Led['leader']> {
     const key = `${led.leader ?? 0}/${led.topic}/${led.group}`;
-    const run = async (): Promise<void> => {
+    const run = async (): Promise<Led['leader']> => {
       const failure = await this.#call(led.leader, AWAIT_SHARES, led).catch(asWalrusError);
       if (failure !== null) await sleep(this.#context.clock, RETRY_MS);
       this.#watches.delete(key);
+      return failure === null ? led.leader : null;
     };
     return this.#watches.getOrInsertComputed(key, run);
   }

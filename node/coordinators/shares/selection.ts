@@ -8,6 +8,7 @@ import type { DeliveryDelay } from './deliveryDelay.ts';
 import type { OpenDemand } from './demand.ts';
 import type { Dispatcher } from './dispatcher.ts';
 import type { Cohort } from './dueRanges.ts';
+import type { EarlyRun } from './earlyRecords.ts';
 import { type ShareRules, deliverySizeMax, failed, putJoined, undelivered } from './outcomes.ts';
 import { AHEAD_COUNT_MAX, type ShareLog } from './shareLog.ts';
 import type { HeldRange } from './jobStatus.ts';
@@ -27,6 +28,8 @@ export interface SelectionSource {
   /** How many more records may become pending. */
   readonly newCountMax: number;
   readonly runsSuspectElsewhere: () => boolean;
+  /** The uncommitted records from the window's next offset on, if they may be locked (Q10). */
+  readonly readEarly: () => EarlyRun | null;
 }
 
 /** What a lock takes over from the range that waited. */
@@ -47,6 +50,8 @@ export class Selection {
   readonly runs: Run[] = [];
   /** When a record that is held back becomes available. */
   dueMs = Infinity;
+  /** Their segment, if the records are not committed yet. */
+  earlyIn: EarlyRun['segmentId'] | null = null;
   readonly #source: SelectionSource;
   readonly #demand: OpenDemand;
   /** The next new record, and how many more may become pending. */
@@ -69,6 +74,7 @@ export class Selection {
       if (!this.#addDue(cohort.ranges, cohort)) break;
     }
     if (hasNew) this.#addNew(Infinity);
+    if (dispatcher === null) this.#addEarly();
     if (first === undefined) return;
     this.records.sort((a, b) => a.offset - b.offset);
     this.runs.sort((a, b) => a.from - b.from);
@@ -206,6 +212,17 @@ export class Selection {
         this.#newOffset = record.offset + 1;
       }
     }
+  }
+
+  /** Only a worker that would otherwise get nothing waits for a commit. */
+  #addEarly(): void {
+    const { rules, readEarly } = this.#source;
+    const wanted = Math.min(this.#freeCount, this.#newCountLeft);
+    if (wanted <= 0 || this.#demand.takenCount > 0 || rules.configs.delayMs > 0) return;
+    const early = readEarly();
+    if (early === null) return;
+    this.earlyIn = early.segmentId;
+    for (const record of early.records.slice(0, wanted)) if (!this.#add(record, NO_HISTORY)) return;
   }
 
   /** Takes a new record, or sets it aside until it is due. @returns whether it did either. */

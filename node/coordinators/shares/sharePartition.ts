@@ -18,7 +18,7 @@ import type { OffsetLookup } from '../../log/read/offsetLookup.ts';
 import type { LogProgress } from '../../log/read/progress.ts';
 import type { ServerContext } from '../../server/serverContext.ts';
 import { partitionRecord } from '../../state/queries.ts';
-import type { ShareName, ShareProgress } from '../../state/shares.ts';
+import type { EarlyLock, ShareName, ShareProgress } from '../../state/shares.ts';
 import type { Metadata } from '../../state/types.ts';
 import { shareConfigsOf } from '../groups/groupConfigs.ts';
 import { batchesOf } from './chunk.ts';
@@ -26,6 +26,7 @@ import type { DeadLetters } from './deadLetters.ts';
 import { DeliveryDelay } from './deliveryDelay.ts';
 import { OpenDemand } from './demand.ts';
 import type { Dispatcher } from './dispatcher.ts';
+import type { EarlyRecords, EarlyRun } from './earlyRecords.ts';
 import { type FailedSelection, resolveFailed } from './failedRecords.ts';
 import { FailureHandler } from './failureHandler.ts';
 import { HandoverPause } from './handoverPause.ts';
@@ -71,6 +72,7 @@ export interface ShareServices {
   readonly context: Context;
   readonly progress: LogProgress;
   readonly reads: ShareReads;
+  readonly early: EarlyRecords;
   readonly offsets: OffsetLookup;
   readonly store: ShareStore;
   readonly deadLetters: DeadLetters;
@@ -84,11 +86,15 @@ export interface LockOwner {
   readonly state: 'Locked' | 'InSession';
   /** For operators. */
   readonly worker?: string | undefined;
+  /** Whether it may lock records before their commit, and wait for that (Q10). */
+  readonly mayLockEarly?: boolean;
 }
 
 /** Locked records, and the id that acknowledges them. */
 export interface LockedDelivery extends ShareDelivery {
   readonly lockId: string;
+  /** With it, they may be sent only once they are committed. */
+  readonly early: EarlyLock | null;
 }
 
 export class SharePartition {
@@ -204,15 +210,16 @@ export class SharePartition {
   /** Whether `acquire` would find a record. */
   hasAvailable(reads: ReadAllowance): boolean {
     const demand = new OpenDemand({ records: 1, bytes: 1 }, reads);
-    return this.#select(demand, this.#rules()).records.length > 0;
+    return this.#select(demand, this.#rules(), true).records.length > 0;
   }
 
   /** Locks available records. They may be sent only after `store`. */
-  acquire({ lockId, state, worker }: LockOwner, demand: OpenDemand): LockedDelivery | null {
+  acquire(owner: LockOwner, demand: OpenDemand): LockedDelivery | null {
+    const { lockId, state, worker, mayLockEarly = false } = owner;
     assert(!this.#isClosed, 'A closed share partition locks nothing');
     if (state === 'InSession' && this.#handover.isPaused) return null;
     const rules = this.#rules();
-    const { runs, records } = this.#select(demand, rules);
+    const { runs, records, earlyIn } = this.#select(demand, rules, mayLockEarly);
     if (records.length === 0) return null;
     const { dueMs, untilMs } = endOfWait(rules.configs.lockMs, rules);
     const isAlone = runs[0]?.suspicion === 'suspect' && state === 'Locked';
@@ -225,7 +232,13 @@ export class SharePartition {
     this.#tickAt(state === 'InSession' ? rules.nowMs + HANDOVER_CHECK_MS : dueMs);
     const ranges = runs.map(({ from, count, deliveryCount }) => ({ from, count, deliveryCount }));
     const { partition } = this.name;
-    return { partition, ranges, batches: batchesOf(records), lockId: status.lockId };
+    const early = earlyIn === null ? null : this.#writer.noteEarlyLock(earlyIn);
+    return { partition, ranges, batches: batchesOf(records), lockId: status.lockId, early };
+  }
+
+  #readEarly(): EarlyRun | null {
+    const run = this.#services.early.read(this.name, this.#window.nextOffset);
+    return run !== null && this.#writer.mayLockEarlyIn(run.segmentId) ? run : null;
   }
 
   /** How many more records may become pending. */
@@ -238,7 +251,7 @@ export class SharePartition {
     return isFullOfFailures(this.#metadata, this.#writer.stored) ? 0 : this.#freeCount;
   }
 
-  #select(demand: OpenDemand, rules: ShareRules): Selection {
+  #select(demand: OpenDemand, rules: ShareRules, mayLockEarly: boolean): Selection {
     this.#followRetention(rules);
     const { log, dispatcher } = this;
     const delay = new DeliveryDelay(this.#metadata, this.name);
@@ -251,6 +264,7 @@ export class SharePartition {
         delay,
         dispatcher,
         runsSuspectElsewhere: () => runsSuspectElsewhere(this.#metadata, this.name, rules.wallMs),
+        readEarly: () => (mayLockEarly ? this.#readEarly() : null),
       },
       demand,
     );

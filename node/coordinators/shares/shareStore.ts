@@ -9,7 +9,7 @@ import { ProposalBatcher } from '../../metadata/proposalBatcher.ts';
 import type { ServerContext } from '../../server/serverContext.ts';
 import { lockPrefixOf } from '../../state/lockHosts.ts';
 import type { PendingRange } from '../../state/pendingRanges.ts';
-import type { JobChanges, ShareProgress, ShareUpdate } from '../../state/shares.ts';
+import type { EarlyChanges, ShareProgress, ShareUpdate } from '../../state/shares.ts';
 import { hashKey } from './keyHash.ts';
 import { noteLengthOf } from './shareChanges.ts';
 import { isLocked } from './storedRanges.ts';
@@ -21,7 +21,7 @@ const IN_FLIGHT_COUNT_MAX = 2;
 export const STORE_MS_MAX = 5000;
 const RETRY_MS = 50;
 /** Encoded sizes without strings. */
-const UPDATE_BYTES = 176;
+const UPDATE_BYTES = 193;
 const RANGE_BYTES = 55;
 /**
  * Ends the id of a write in which each lock has its end. Releases up to 0.7.0 renew a lock without
@@ -29,7 +29,7 @@ const RANGE_BYTES = 55;
  */
 const HAS_LOCK_ENDS = '+';
 
-type Update = ShareUpdate & JobChanges;
+type Update = ShareUpdate & EarlyChanges;
 
 export class ShareStore {
   readonly #context: Context;
@@ -90,8 +90,11 @@ export class ShareStore {
         metadata.state.shares.sessionLocksIn(update).length > 0 ||
         update.added.some(({ state }) => state === 'InSession'),
     );
+    const type = updates.some(({ early }) => early !== undefined)
+      ? 'UpdateJobsEarly'
+      : 'UpdateJobs';
     try {
-      await metadata.propose({ type: 'UpdateJobs', updates }, { isOwn });
+      await metadata.propose({ type, updates }, { isOwn });
     } catch (error) {
       if (!isWalrusError(error)) this.#context.onBug(error); // `write` looks the outcome up
     }

@@ -1,7 +1,7 @@
 /** Stores the changes of one share partition: one write at a time, which those that wait share. */
 import type { Clock, Timer } from '../../../base/system/clock.ts';
 import { type PendingRange, rangeWith } from '../../state/pendingRanges.ts';
-import type { ShareProgress, WaitingJobs } from '../../state/shares.ts';
+import type { EarlyLock, ShareProgress, WaitingJobs } from '../../state/shares.ts';
 import { FailureNotes, NO_FAILURES } from './failureNotes.ts';
 import type { HeldRange } from './jobStatus.ts';
 import { type Step, stepTowards } from './shareChanges.ts';
@@ -28,6 +28,8 @@ export class ShareWriter {
   stored: ShareProgress;
   /** Of the write in progress, or the last one. */
   writeId: string | null = null;
+  /** The uncommitted records that the next write locks (Q10). */
+  #early: EarlyLock | undefined;
   readonly #options: WriterOptions;
   /** The last write, and whether it has yet to read the window. */
   #writing = Promise.resolve(true);
@@ -53,6 +55,16 @@ export class ShareWriter {
       old?.fromOffset !== next?.fromOffset ||
       old?.countedTo !== next?.countedTo
     );
+  }
+
+  /** A write names one segment, so the records of the next one wait until that write has begun. */
+  mayLockEarlyIn(segmentId: EarlyLock['segmentId']): boolean {
+    return this.#early === undefined || this.#early.segmentId === segmentId;
+  }
+
+  /** The window has just locked uncommitted records of a segment, up to its next offset. */
+  noteEarlyLock(segmentId: EarlyLock['segmentId']): EarlyLock {
+    return (this.#early = { segmentId, endOffset: this.#options.window.nextOffset });
   }
 
   /** @returns whether the metadata has all changes so far. That also confirms this leader. */
@@ -87,6 +99,8 @@ export class ShareWriter {
     const { group, topic, partition } = this.stored;
     const waiting = (this.#waiting = this.#options.waiting());
     let changes = window.takeChanges(encode);
+    const early = this.#early;
+    this.#early = undefined;
     const { forgotten, forgottenRanges, ...failed } = this.failures.take(this.stored);
     const rangesLeft = [...forgottenRanges];
     const interim = waiting && withStoredStart(waiting, this.stored);
@@ -100,6 +114,7 @@ export class ShareWriter {
         partition,
         writeId,
         waiting: isLast ? waiting : interim,
+        early,
         ...step,
         ...notes,
         forgotten: isLast ? forgotten : [],

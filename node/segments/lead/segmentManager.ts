@@ -195,6 +195,7 @@ export class SegmentManager implements SegmentAppender {
       const rejection = gate(this.#options.metadata.state, leader, batch);
       if (rejection === null) leader.append(batch, acks, done, partition.shared);
       else done(rejection, null);
+      this.#options.host.noteAppended(segment.segmentId);
       this.#closer.closeIfFull(leader);
       return;
     }

@@ -117,6 +117,54 @@ export const WORKLOAD_BUGS: readonly PlantedBug[] = [
     ],
   },
   {
+    name: 'DeliveredBeforeCommit',
+    rule: 'Q10',
+    what: 'a worker gets a job as soon as its lock is stored',
+    foundBy: ['JobsExist'],
+    focus: 'troubledQueue',
+    seeds: 60,
+    changes: [
+      { file: `${SHARES}/localShares.ts`, find: 'delivery.early === null ||', replace: 'true ||' },
+    ],
+  },
+  {
+    name: 'SealKeepsLocks',
+    rule: 'Q10',
+    what: 'a seal leaves the locks on the records that it cuts off',
+    foundBy: ['JobsExist'],
+    focus: 'troubledQueue',
+    seeds: 60,
+    changes: [
+      {
+        file: 'node/state/handlers/sealAndOpen.ts',
+        find: 'withdrawCutJobs(state, sealed);',
+        replace: '',
+      },
+    ],
+  },
+  {
+    name: 'LateLockApplies',
+    rule: 'Q10',
+    what: 'a lock is stored after the seal that has cut its record off',
+    foundBy: ['JobsExist'],
+    focus: 'troubledQueue',
+    seeds: 60,
+    changes: [
+      { file: 'node/state/handlers/shares.ts', find: 'wasCutOff(state, early)', replace: 'false' },
+    ],
+  },
+  {
+    name: 'TransactionLockedEarly',
+    rule: 'Q10',
+    what: 'the records of a transaction are locked before its outcome is known',
+    foundBy: ['NoAbortedRead'],
+    focus: 'troubledQueue',
+    seeds: 60,
+    changes: [
+      { file: `${SHARES}/earlyRecords.ts`, find: 'isOfTransaction(batch)', replace: 'false' },
+    ],
+  },
+  {
     name: 'DrainIgnoresJobs',
     rule: 'Q5',
     what: 'a drain does not wait for the jobs of Kafka workers',

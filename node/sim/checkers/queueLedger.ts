@@ -16,6 +16,14 @@ export class QueueLedger {
   readonly processed = new Set<string>();
   readonly #acceptedMs = new Map<string, number>();
   readonly #tenures: Tenure[] = [];
+  readonly #values = new Map<string, string | null>();
+
+  /** Producers and workers must agree on what is at an offset (Q10). */
+  saw(record: string, value: string | null): void {
+    const known = this.#values.getOrInsert(record, value);
+    if (known !== value)
+      throw new Violation('JobsExist', `job ${record} was both ${known} and ${value}`);
+  }
 
   delivered(record: string, requestedMs: number, nowMs: number): Tenure {
     if (requestedMs > (this.#acceptedMs.get(record) ?? Infinity))

@@ -24,7 +24,7 @@ import {
 
 const LOCK_MS = 2000;
 const LOCK_COUNT_MAX = 8;
-/** The value of a job says what its workers do with it. */
+/** The end of a job's value says what its workers do with it. */
 const VALUES: readonly Outcome[] = ['accept', 'accept', 'accept', 'accept', 'release', 'reject'];
 
 export class QueueUser {
@@ -34,6 +34,7 @@ export class QueueUser {
   readonly #queue: JobQueue;
   readonly #ledger = new QueueLedger();
   readonly #letterTopics: string[] = [];
+  #jobCount = 0;
 
   constructor(world: BankWorld) {
     this.actors = new Actors(world);
@@ -138,10 +139,12 @@ export class QueueUser {
       return actors.repeat(
         () => actors.nowMs >= untilMs,
         async () => {
-          const values = Array.from({ length: between(actors.random, 1, 4) }, () =>
-            pick(actors.random, VALUES),
+          const values = Array.from(
+            { length: between(actors.random, 1, 4) },
+            () => `${(this.#jobCount += 1)}-${pick(actors.random, VALUES)}`,
           );
-          for (const record of await this.#queue.produce(partition, values)) {
+          for (const [at, record] of (await this.#queue.produce(partition, values)).entries()) {
+            this.#ledger.saw(record, `${QUEUE.topic}-${partition}/${values[at]}`);
             this.#ledger.produced.add(record);
             this.progressMs.set(name, actors.nowMs);
           }
@@ -157,6 +160,7 @@ export class QueueUser {
     const { random, cluster } = actors.world;
     const outcome = VALUES.find((each) => value?.endsWith(each) === true);
     if (outcome === undefined) throw new Violation('NoAbortedRead', `job ${record} was aborted`);
+    this.#ledger.saw(record, value);
     checkLockCount(cluster, LOCK_COUNT_MAX);
     const certainMs = isInSession ? 0 : LOCK_MS;
     const tenure = this.#ledger.delivered(record, requestedMs, actors.nowMs);

@@ -114,6 +114,7 @@ describe('encodeCommand() and decodeCommand()', () => {
       UpdateSharesAndFailures: 110,
       UpdateSharesAndRanges: 185,
       UpdateJobs: 205,
+      UpdateJobsEarly: 250,
       StageJobs: 206,
       StageSchedules: 240,
       DeleteShares: 77,

@@ -84,6 +84,7 @@ export const COMMAND_NUMBERS = {
   UpdateSharesAndFailures: 110,
   UpdateSharesAndRanges: 185,
   UpdateJobs: 205,
+  UpdateJobsEarly: 250,
   StageJobs: 206,
   StageSchedules: 240,
   DeleteShares: 77,

@@ -15,7 +15,7 @@ import {
   u64,
 } from '../../../base/binary/fields.ts';
 import { type PendingPages, toPages } from '../pendingRanges.ts';
-import { LOG_INDEX } from './fields.ts';
+import { LOG_INDEX, SEGMENT_ID } from './fields.ts';
 import { LEVEL_10_VERSION, LEVEL_11_VERSION, LEVEL_5_VERSION } from './snapshotVersions.ts';
 
 const NAME = { group: text, topic: text, partition: u32 } as const;
@@ -65,6 +65,14 @@ const KEPT = list(struct({ offset: u64, deliveryCount: u16, failedAtMs: u64, rea
 const FAILURES = omissible(struct({ count: u64, kept: KEPT }));
 const FAILURE_CHANGES = { failedCount: u32, kept: KEPT, forgotten: list(u64) } as const;
 const OFFSET_RANGES = list(struct({ from: u64, count: u64 }));
+const JOB_UPDATE = {
+  ...UPDATE,
+  added: IN_COMMAND.pending,
+  ...FAILURE_CHANGES,
+  forgottenRanges: OFFSET_RANGES,
+  waiting: IN_COMMAND.waiting,
+} as const;
+const EARLY_LOCK = omissible(struct({ segmentId: SEGMENT_ID, endOffset: u64 }));
 
 export const SHARE_COMMAND_FIELDS = {
   StartShares: struct({
@@ -81,17 +89,8 @@ export const SHARE_COMMAND_FIELDS = {
   UpdateSharesAndRanges: struct({
     updates: list(struct({ ...UPDATE, ...FAILURE_CHANGES, forgottenRanges: OFFSET_RANGES })),
   }),
-  UpdateJobs: struct({
-    updates: list(
-      struct({
-        ...UPDATE,
-        added: IN_COMMAND.pending,
-        ...FAILURE_CHANGES,
-        forgottenRanges: OFFSET_RANGES,
-        waiting: IN_COMMAND.waiting,
-      }),
-    ),
-  }),
+  UpdateJobs: struct({ updates: list(struct(JOB_UPDATE)) }),
+  UpdateJobsEarly: struct({ updates: list(struct({ ...JOB_UPDATE, early: EARLY_LOCK })) }),
   DeleteShares: struct({ group: text, topic: text, unchangedSince: LOG_INDEX }),
   AlterGroupConfigs: struct({
     group: text,
@@ -110,6 +109,7 @@ export const SHARE_PROGRESS = struct({
   failedRanges: added(LEVEL_10_VERSION, OFFSET_RANGES),
   waiting: IN_SNAPSHOT.waiting,
   untimedReplaceTo: added(LEVEL_11_VERSION, u64),
+  earlyIn: added(LEVEL_11_VERSION, SEGMENT_ID),
 });
 
 /** A part of a share partition's progress, on its way back from a backup. */

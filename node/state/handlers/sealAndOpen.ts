@@ -18,6 +18,7 @@ import { nextBaseOffset, successorOf } from '../queries.ts';
 import { accept, refuse } from '../result.ts';
 import type { Refusal } from '../result.ts';
 import type { LossyRange, ReplicaPlace, SegmentRecord } from '../types.ts';
+import { withdrawCutJobs } from './earlyLocks.ts';
 import { isDigest } from './names.ts';
 import { checkPlan, openSegment } from './openPlan.ts';
 import { areSamePlaces, checkDistinctNodes, checkRegistered, placesWithout } from './places.ts';
@@ -229,6 +230,7 @@ function seal(state: MutableMetadata, segment: SegmentRecord, command: SealAndOp
   );
   state.putSegment(sealed);
   if (command.lossy !== null) abortOpenIn(state, segment);
+  withdrawCutJobs(state, sealed);
   const nextSegmentId = openSegment(
     state,
     { topic, partition: segment.partition, baseOffset: nextBaseOffset(sealed), nowMs },

@@ -18,10 +18,11 @@ import {
   type ShareProgress,
   type ShareUpdate,
   type FailureChanges,
-  type JobChanges,
+  type EarlyChanges,
   hasUnfinished,
   isCopied,
 } from '../shares.ts';
+import { fenced, wasCutOff } from './earlyLocks.ts';
 import { isGroupName } from './names.ts';
 import { withFailures } from './shareFailures.ts';
 
@@ -140,16 +141,26 @@ function whyNotStarted(
 /** Q4: an update counts only if its proposer has seen every earlier one. */
 function updateShare(
   state: MutableMetadata,
-  update: (ShareUpdate | (ShareUpdate & FailureChanges)) & Pick<JobChanges, 'waiting'>,
+  update: (ShareUpdate | (ShareUpdate & FailureChanges)) & Pick<EarlyChanges, 'waiting' | 'early'>,
 ): void {
   const present = state.shares.get(update);
   if (present === undefined) return;
   if (present.changedAt !== update.expectedAt) return;
+  const { early } = update;
+  if (early !== undefined && wasCutOff(state, early)) {
+    state.shares.set(present, fenced(state, present)); // or its proposer would keep retrying
+    return;
+  }
   const pending = withChanges(present.pending, update);
   if (pending !== null) {
     const { writeId, nextOffset, waiting, added } = update;
     const changed = { changedAt: state.lastApplied, writeId, nextOffset, pending };
-    const next = { ...present, ...changed, ...(waiting !== undefined && { waiting }) };
+    const next = {
+      ...present,
+      ...changed,
+      ...(waiting !== undefined && { waiting }),
+      ...(early !== undefined && { earlyIn: early.segmentId }),
+    };
     putShare(state, next, 'kept' in update ? withFailures(state, next, update) : next, added);
   }
   noteUse(state, update.group);

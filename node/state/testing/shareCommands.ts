@@ -1,7 +1,7 @@
 /** Random commands of share groups, for commandGenerator.ts and commandArbitrary.ts. */
 import * as fc from 'fast-check';
 import { type Random, between, chance, pick } from '../../../base/system/random.ts';
-import { logIndex } from '../../../base/units.ts';
+import { logIndex, segmentId } from '../../../base/units.ts';
 import type { IndexedMetadata } from '../mutableMetadata.ts';
 import type { ShareCommand } from '../shares.ts';
 
@@ -106,6 +106,27 @@ export const SHARE_MAKERS: Record<ShareCommand['type'], [number, Maker]> = {
       })),
     }),
   ],
+  UpdateJobsEarly: [
+    1,
+    ({ random, state }) => ({
+      type: 'UpdateJobsEarly',
+      updates: state.shares.all().map((each) => ({
+        ...each,
+        expectedAt: each.changedAt,
+        nextOffset: each.nextOffset + 2,
+        removed: [],
+        failedCount: 0,
+        kept: [],
+        forgotten: [],
+        forgottenRanges: [],
+        added: [{ ...RETRY, from: each.nextOffset, count: 2 }],
+        early: {
+          segmentId: pick(random, [...state.segments.keys()]),
+          endOffset: each.nextOffset + 2,
+        },
+      })),
+    }),
+  ],
   DeleteShares: [
     1,
     ({ random, state }) => ({
@@ -168,6 +189,15 @@ const update = {
   added: few(range),
 };
 const failed = fc.record({ offset: large, deliveryCount: small, failedAtMs: large, reason: word });
+const jobUpdate = {
+  ...update,
+  added: JOB_ARBITRARIES.pending,
+  failedCount: small,
+  kept: few(failed),
+  forgotten: few(large),
+  forgottenRanges: few(fc.record({ from: large, count: large })),
+  waiting: JOB_ARBITRARIES.waiting,
+};
 
 export const SHARE_ARBITRARIES = {
   StartShares: fc.record({
@@ -200,17 +230,13 @@ export const SHARE_ARBITRARIES = {
       }),
     ),
   }),
-  UpdateJobs: fc.record({
-    type: fc.constant('UpdateJobs'),
+  UpdateJobs: fc.record({ type: fc.constant('UpdateJobs'), updates: few(fc.record(jobUpdate)) }),
+  UpdateJobsEarly: fc.record({
+    type: fc.constant('UpdateJobsEarly'),
     updates: few(
       fc.record({
-        ...update,
-        added: JOB_ARBITRARIES.pending,
-        failedCount: small,
-        kept: few(failed),
-        forgotten: few(large),
-        forgottenRanges: few(fc.record({ from: large, count: large })),
-        waiting: JOB_ARBITRARIES.waiting,
+        ...jobUpdate,
+        early: fc.record({ segmentId: large.map(segmentId), endOffset: large }),
       }),
     ),
   }),
