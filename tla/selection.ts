@@ -29,7 +29,7 @@ export const USAGE = `Usage: npm run tla -- [options]
   --seed N           the first seed of those runs (default 1)
   --count N          how many runs for each specification (default 20)
   --share K/N        only the K-th of N shares (K from 1)
-  --spec NAME        only this specification (Segment, Chain, Metadata, Rewrite, Markers, Locks, Lease, Cuts)
+  --spec NAME        only this specification (Segment, Chain, Metadata, Rewrite, Markers, Enlistment, Locks, Lease, Cuts)
   --only NAME        only the model, mutant or witness of this name
   --workers N        threads (default 2)
   --json             print the results as JSON on stdout, the tables on stderr

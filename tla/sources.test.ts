@@ -85,6 +85,7 @@ describe('the table of actions', () => {
     ['Metadata', ['Metadata.tla']],
     ['Rewrite', ['Rewrite.tla']],
     ['Markers', ['Markers.tla']],
+    ['Enlistment', ['Enlistment.tla']],
     ['Locks', ['Locks.tla']],
     ['Lease', ['Lease.tla']],
     ['Cuts', ['Cuts.tla']],

@@ -35,6 +35,8 @@ export const FEATURES = {
   queueHolds: 11,
   /** A job can be locked before its record is committed, and a seal withdraws such locks. */
   earlyLocks: 11,
+  /** A transaction's batch can be stored first, and its partition enlisted by the commit. */
+  lateEnlistment: 11,
 } as const;
 
 export type Feature = keyof typeof FEATURES;

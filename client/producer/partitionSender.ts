@@ -22,6 +22,7 @@ import type { Compression } from '../../protocol/recordBatch.ts';
 import type { MetadataCache } from '../net/metadataCache.ts';
 import { ANSWER_EXTRA_MS } from '../net/pool.ts';
 import type { ConnectionPool } from '../net/pool.ts';
+import type { WrittenPartitions } from '../transaction/writtenPartitions.ts';
 import type { ClientWorld } from '../world.ts';
 import { backOffMs } from '../world.ts';
 import type { SentRecords } from './sentRecords.ts';
@@ -82,6 +83,7 @@ const LEADERLESS = 'the cluster reports no metadata leader: too few nodes may be
 export interface SenderTransaction {
   readonly claim: Claim;
   readonly compression: Compression;
+  readonly written: WrittenPartitions;
   /** A batch cannot be stored, so the transaction must abort. */
   fail(error: WalrusError): void;
 }
@@ -213,6 +215,7 @@ export class PartitionSender {
   #sendTo(address: string, sending: Sending<OutgoingBatch>): void {
     const { topic, partition, acks, requestTimeoutMs: timeoutMs } = this.#options;
     const claim = this.#context.transaction?.claim;
+    const mayEnlistLate = this.#context.transaction?.written.add(this.#options);
     const batches = stamped(sending, claim !== undefined);
     const request = { topic, partition, acks, timeoutMs, batches };
     this.#underWay.add(sending.attempt);
@@ -222,7 +225,11 @@ export class PartitionSender {
     const answer =
       claim === undefined
         ? connection.request(APIS.Produce, request, waitMs)
-        : connection.request(APIS.ProduceInTransaction, { claim, ...request }, waitMs);
+        : connection.request(
+            APIS.ProduceInTransaction,
+            { claim, mayEnlistLate, ...request },
+            waitMs,
+          );
     answer.then(
       ({ batches: [outcome] }) => {
         if (outcome === undefined) {
@@ -242,6 +249,7 @@ export class PartitionSender {
   #acknowledged({ attempt }: Sending<OutgoingBatch>, outcome: ProducedBatch): void {
     if (!this.#underWay.delete(attempt)) return; // it was given up
     this.#failures = 0;
+    this.#context.transaction?.written.noteStored(this.#options, outcome.baseOffset);
     this.#pipeline.acknowledged(attempt, outcome);
     if (this.#underWay.size === 0) {
       const held = this.#held;

@@ -10,6 +10,7 @@ import { type ProducerRecord, serializedRecord } from '../producer/producerRecor
 import { asSendResult } from '../producer/sendResults.ts';
 import type { Compression } from '../../protocol/recordBatch.ts';
 import { type Data, SERIALIZER, type Serializers } from '../serializers.ts';
+import { WrittenPartitions } from './writtenPartitions.ts';
 
 type AnyRecord = ProducerRecord<unknown, unknown>;
 type AnySerializers = Serializers<unknown, unknown>;
@@ -40,6 +41,7 @@ export type OpenProducer = (topic: string, transaction: SenderTransaction) => Pr
 export class TransactionWrites implements SenderTransaction {
   readonly claim: Claim;
   readonly compression: Compression;
+  readonly written = new WrittenPartitions();
   readonly #open: OpenProducer;
   readonly #producers = new Map<string, Promise<Producer>>();
   readonly #sending = new Set<Promise<void>>();

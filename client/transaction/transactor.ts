@@ -4,7 +4,7 @@
  */
 import { WalrusError, isWalrusError } from '../../base/errors.ts';
 import { APIS } from '../../protocol/client/apis.ts';
-import type { Claim } from '../../protocol/client/transactions.ts';
+import type { Claim, CommitTransactionRequest } from '../../protocol/client/transactions.ts';
 import type { ProducerIdentity } from '../../protocol/producerPipeline.ts';
 import type { Compression } from '../../protocol/recordBatch.ts';
 import { abortable } from '../abort.ts';
@@ -102,22 +102,23 @@ export class Transactor {
     const progress = (await source?.stage(writes.claim)) ?? [];
     if (writes.isEmpty && progress.length === 0) return;
     signal?.throwIfAborted();
-    this.#ready(await this.#commit(writes.claim, timeoutMs), timeoutMs);
+    const request = { ...writes.claim, written: writes.written.list() };
+    this.#ready(await this.#commit(request, timeoutMs), timeoutMs);
     for (const { cursor, readTo } of progress) {
       cursor.settled = Math.max(cursor.settled, readTo) as typeof readTo;
       cursor.mustCommitStart = false;
     }
   }
 
-  async #commit(claim: Claim, withinMs: number): Promise<ProducerIdentity> {
+  async #commit(request: CommitTransactionRequest, withinMs: number): Promise<ProducerIdentity> {
     const doubts: WalrusError[] = [];
-    const retry = (error: WalrusError): Claim => {
+    const retry = (error: WalrusError): CommitTransactionRequest => {
       if (leavesDoubt(error)) doubts.push(error);
-      return claim;
+      return request;
     };
     try {
       return await this.#persist(Math.max(withinMs, RETRY_MS), (timeoutMs) =>
-        this.#context.pool.call(APIS.CommitTransaction, claim, { timeoutMs, retry }),
+        this.#context.pool.call(APIS.CommitTransaction, request, { timeoutMs, retry }),
       );
     } catch (cause) {
       if (!isWalrusError(cause) || (doubts.length === 0 && !cause.retriable)) throw cause;

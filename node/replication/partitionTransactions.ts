@@ -36,16 +36,25 @@ export class PartitionTransactions {
   }
 
   /**
-   * Prepares for the leader of a new segment, whose metadata has every transaction that the log
-   * knows. It forgets the producers that have no unfinished one there: their marker is stored, or
-   * has gone into a hole.
+   * Prepares for the leader of a new segment. It forgets the producers whose transactions have all
+   * finished: their marker is stored, or has gone into a hole.
+   * @param isUnfinished - Gets the first offset of the producer's open records, if it has any.
    */
-  lead(isUnfinished: (producerId: number) => boolean): void {
+  lead(isUnfinished: (producerId: number, firstOffset: number | undefined) => boolean): void {
     this.#ending = [];
     for (const byProducer of [this.#open, this.#ended]) {
       for (const producerId of byProducer.keys())
-        if (!isUnfinished(producerId)) byProducer.delete(producerId);
+        if (!isUnfinished(producerId, this.#open.get(producerId))) byProducer.delete(producerId);
     }
+  }
+
+  /** The producers that have records without a marker. */
+  openProducerIds(): number[] {
+    return [...this.#open.keys()];
+  }
+
+  isOpen(producerId: number): boolean {
+    return this.#open.has(producerId);
   }
 
   noteRecords(producerId: number, baseOffset: Offset): void {

@@ -1,6 +1,8 @@
 import { describe, expect, test } from '@jest/globals';
 import * as fc from 'fast-check';
+import { KAFKA_PRODUCER_ID_MIN } from '../../base/cluster/producerIds.ts';
 import { offset } from '../../base/units.ts';
+import { PRODUCER_COUNT_KEPT } from './producerEviction.ts';
 import { ProducerStates } from './producerStates.ts';
 
 function batch(producerId: number, producerEpoch: number, baseSequence: number, recordsCount = 2) {
@@ -68,3 +70,14 @@ function fold(
   }
   return states;
 }
+
+test('a producer with open records keeps its epoch through an eviction', () => {
+  const states = new ProducerStates();
+  const id = KAFKA_PRODUCER_ID_MIN;
+  states.record({ ...batch(id, 3, 0), isOfTransaction: true }, offset(0));
+  for (let at = 1; at <= 2 * PRODUCER_COUNT_KEPT; at += 1)
+    states.record(batch(at, 0, 0), offset(2 * at));
+  states.shrinkTo(0);
+  expect(verdict(states, 1, 0, 2)).toBe('UNKNOWN_PRODUCER');
+  expect(ProducerStates.decode(states.encode()).openEpochOf(id)).toBe(3);
+});

@@ -92,7 +92,7 @@ export class ProducerStates {
    * @param confirms - Whether an unknown producer resumes with this batch (ProducerResumptions).
    */
   open(opening: Opening, confirms: (batch: ProducerBatch) => boolean): void {
-    this.#packed = atOpening(this.#pack(), opening);
+    this.#evict(this.#pack(), (all) => atOpening(all, opening));
     this.#confirms = confirms;
   }
 
@@ -169,6 +169,11 @@ export class ProducerStates {
     }
   }
 
+  /** The epoch of a producer's records without a marker; null if it has none, or it is unknown. */
+  openEpochOf(producerId: number): number | null {
+    return this.transactions.isOpen(producerId) ? (this.#find(producerId)?.epoch ?? null) : null;
+  }
+
   /** The memory that the producers take. */
   get sizeBytes(): number {
     return this.#packed.table.bytes.length + ACTIVE_BYTES * this.#active.size;
@@ -176,7 +181,7 @@ export class ProducerStates {
 
   /** Packs all producers, and evicts those that have been idle longest if that is not enough. */
   shrinkTo(sizeBytes: number): void {
-    this.#packed = withinBudget(this.#pack(), sizeBytes);
+    this.#evict(this.#pack(), (all) => withinBudget(all, sizeBytes));
   }
 
   #find(producerId: number): ProducerEntry | undefined {
@@ -186,8 +191,16 @@ export class ProducerStates {
   #pack(): ProducerSnapshot {
     const table = this.#packed.table.with([...this.#active.values()]);
     this.#active.clear();
-    this.#packed = withinBudget({ ...this.#packed, table });
+    this.#evict({ ...this.#packed, table }, withinBudget);
     return this.#packed;
+  }
+
+  /** A producer with open records stays, because only its entry has their epoch (T7). */
+  #evict(all: ProducerSnapshot, choose: (all: ProducerSnapshot) => ProducerSnapshot): void {
+    const kept = choose(all);
+    const ids = kept.table === all.table ? [] : this.transactions.openProducerIds();
+    const table = kept.table.with(ids.flatMap((id) => all.table.get(id) ?? []));
+    this.#packed = { ...kept, table };
   }
 
   encode(): Uint8Array {

@@ -160,6 +160,11 @@ export class SegmentLeader {
     return this.#options.producers.transactions;
   }
 
+  /** As ProducerStates. */
+  openEpochOf(producerId: number): number | null {
+    return this.#options.producers.openEpochOf(producerId);
+  }
+
   get tail(): Offset {
     return this.#replica.tail;
   }

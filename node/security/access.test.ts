@@ -71,7 +71,10 @@ const SAMPLES: { readonly [Name in ApiName]: Extract<AnyRequest, { name: Name }>
     member: null,
     offsets: [{ topic: 'orders', partition: 0, offset: offset(0) }],
   },
-  CommitTransaction: CLAIM,
+  CommitTransaction: {
+    ...CLAIM,
+    written: [{ topic: 'orders', partition: 0, firstOffset: offset(0) }],
+  },
   ListTransactions: { includesIdle: true },
   DescribeTransaction: { transactionalId: 'app' },
   AbortTransaction: { transactionalId: 'app' },

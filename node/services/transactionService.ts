@@ -14,6 +14,7 @@ import type { OffsetToCommit } from '../state/commands.ts';
 import { checkProducer, isSame } from '../state/handlers/transactionContent.ts';
 import { hasPartition, transactionsOf } from '../state/transactions.ts';
 import type { Producer, TransactionPartition, TransactionalId } from '../state/transactions.ts';
+import type { WrittenPartition } from '../state/transactionSteps.ts';
 import { commitValid } from './memberService.ts';
 import type { OffsetFailure } from './memberService.ts';
 import { Service } from './service.ts';
@@ -149,6 +150,18 @@ export class TransactionService extends Service {
     if (known.length > 0) await transactions.add(claim, known);
   }
 
+  /**
+   * Instead of `enlist`, for a producer that will name the partition in its `commit` (T7).
+   * @returns whether this node leads the partition, and takes the batches without it.
+   */
+  enlistLate(principal: Principal, claim: TransactionClaim, name: PartitionName): boolean {
+    this.guard.authorize(principal, 'Produce', [
+      onTransactionalId('Write', claim.transactionalId),
+      onTopic('Write', name.topic),
+    ]);
+    return this.backend.context.markers.late.permit(name, claim);
+  }
+
   /** Opens a transaction for a group's offsets. */
   async addGroup(principal: Principal, claim: TransactionClaim, group: string): Promise<void> {
     this.#authorize(principal, 'AddOffsetsToTxn', claim.transactionalId);
@@ -206,6 +219,19 @@ export class TransactionService extends Service {
   ): Promise<Producer> {
     this.#authorize(principal, 'EndTxn', claim.transactionalId);
     return await this.backend.transactions.end(claim, isCommitted);
+  }
+
+  /** As `Transactions.commit`. */
+  async commit(
+    principal: Principal,
+    claim: TransactionClaim,
+    written: readonly WrittenPartition[],
+  ): Promise<Producer> {
+    this.guard.authorize(principal, 'EndTxn', [
+      onTransactionalId('Write', claim.transactionalId),
+      ...onTopics('Write', written),
+    ]);
+    return await this.backend.transactions.commit(claim, written);
   }
 
   /** As `Transactions.abort`. It needs what a new producer would, which aborts too. */

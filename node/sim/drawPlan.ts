@@ -115,6 +115,7 @@ function drawAny(random: SeededRandom): RunPlan {
     hasGroup: false,
     pipelinedCount: 0,
     transferCount: 0,
+    hasLateTeller: true,
     storage: SIM_STORAGE.usual,
     config: drawConfig(random, nodeCount),
     raft: chance(random, 0.5)

@@ -222,6 +222,7 @@ export const FOCUSED_BY_KIND: Readonly<Partial<Record<ScenarioKind, Partial<RunP
     ...FOCUSED_ON_BANK,
     nodeCount: 3,
     transferCount: 30,
+    hasLateTeller: false,
     config: { ...LONG_SEGMENTS, maxSegmentEntries: 10 },
     network: CALM_NETWORK,
     streams: CALM_STREAMS,

@@ -61,6 +61,8 @@ export interface RunPlan {
   readonly pipelinedCount: number;
   /** Of each teller of the bank, which uses transactions and compaction; 0 for no bank. */
   readonly transferCount: number;
+  /** Whether the bank also has a teller whose partitions join its transactions late. */
+  readonly hasLateTeller: boolean;
   /** Members of a group share the partitions of the first topic. */
   readonly hasGroup: boolean;
   readonly streams: StreamFaults;

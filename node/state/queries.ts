@@ -28,6 +28,21 @@ export function nextBaseOffset(segment: SegmentRecord): Offset {
   );
 }
 
+/** Whether a hole has taken an offset of a partition, or follows it. */
+export function hasHoleAfter(
+  metadata: Metadata,
+  { topic, partition }: { readonly topic: string; readonly partition: number },
+  from: number,
+): boolean {
+  const ids = partitionRecord(metadata, topic, partition)?.segments ?? [];
+  for (let at = ids.length - 1; at >= 0; at -= 1) {
+    const { lossy, baseOffset } = segmentAt(metadata, ids, at);
+    if (lossy !== null && lossy.to > from) return true;
+    if (baseOffset <= from) break;
+  }
+  return false;
+}
+
 /** A topic's partition, or undefined when either does not exist. */
 export function partitionRecord(
   metadata: Metadata,

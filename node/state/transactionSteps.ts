@@ -22,6 +22,13 @@ interface Numbered {
   readonly number: number;
 }
 
+/** A partition in which a transaction has acknowledged records, and the first of their offsets. */
+export interface WrittenPartition {
+  readonly topic: string;
+  readonly partition: number;
+  readonly firstOffset: number;
+}
+
 export type TransactionStep =
   /** Raises the epoch, and aborts what is open. */
   | {
@@ -45,6 +52,8 @@ export type TransactionStep =
     } & StepClaim)
   /** Decides, and publishes the offsets of a commit. */
   | ({ readonly type: 'End'; readonly isCommitted: boolean } & StepClaim)
+  /** From feature level 11: adds partitions that may not be enlisted yet, and commits (T7). */
+  | ({ readonly type: 'Commit'; readonly partitions: readonly WrittenPartition[] } & StepClaim)
   /** The markers of this transaction and of earlier ones are committed in these partitions. */
   | ({ readonly type: 'Done'; readonly partitions: readonly TransactionPartition[] } & Numbered)
   /**

@@ -92,7 +92,7 @@ const NO_STAGERS: ReadonlyMap<string, OpenTransaction> = new Map();
 
 export class TransactionTable {
   readonly #byId = new Map<string, TransactionalId>();
-  readonly #producerIds = new Set<number>();
+  readonly #byProducerId = new Map<number, TransactionalId>();
   readonly #unfinished = new Set<string>();
   /** By `partitionKey`, then by producer id. */
   readonly #byPartition = new Map<string, Map<number, Use>>();
@@ -103,9 +103,9 @@ export class TransactionTable {
     return this.#byId;
   }
 
-  /** The current producer id of each transactional id. */
-  get producerIds(): ReadonlySet<number> {
-    return this.#producerIds;
+  /** The transactional id whose current producer id this is. */
+  withProducerId(producerId: number): TransactionalId | undefined {
+    return this.#byProducerId.get(producerId);
   }
 
   /** The ids with an open or decided transaction. */
@@ -159,11 +159,11 @@ export class TransactionTable {
 
   #store(id: string, before: TransactionalId | undefined, record: TransactionalId | null): void {
     if (before !== undefined && before.producerId !== record?.producerId)
-      this.#producerIds.delete(before.producerId);
+      this.#byProducerId.delete(before.producerId);
     if (record === null) this.#byId.delete(id);
     else {
       this.#byId.set(id, record);
-      this.#producerIds.add(record.producerId);
+      this.#byProducerId.set(record.producerId, record);
     }
   }
 

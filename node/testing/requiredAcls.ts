@@ -81,7 +81,10 @@ const REQUESTS: { readonly [Name in ApiName]: (request: RequestOf<Name>) => Need
     on('group', 'Read', group),
     ...topics('Read', offsets),
   ],
-  CommitTransaction: ({ transactionalId }) => [on('transactionalId', 'Write', transactionalId)],
+  CommitTransaction: ({ transactionalId, written = [] }) => [
+    on('transactionalId', 'Write', transactionalId),
+    ...topics('Write', written),
+  ],
   AbortTransaction: ({ transactionalId }) => [on('transactionalId', 'Write', transactionalId)],
   DescribeTransaction: ({ transactionalId }) => [
     on('transactionalId', 'Describe', transactionalId),

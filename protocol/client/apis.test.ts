@@ -290,6 +290,7 @@ const SAMPLES: Record<ApiName, readonly [fc.Arbitrary<object>, fc.Arbitrary<obje
   ProduceInTransaction: [
     fc.record({
       claim,
+      mayEnlistLate: fc.boolean(),
       ...topicPartition,
       acks: fc.constant('all'),
       timeoutMs: u32,
@@ -309,7 +310,12 @@ const SAMPLES: Record<ApiName, readonly [fc.Arbitrary<object>, fc.Arbitrary<obje
     }),
     fc.record({ isStaged: fc.boolean() }),
   ],
-  CommitTransaction: [claim, producer],
+  CommitTransaction: [
+    fc
+      .tuple(claim, list(fc.record({ ...topicPartition, firstOffset: anOffset })))
+      .map(([each, written]) => ({ ...each, written })),
+    producer,
+  ],
   StableOffset: [
     fc.record(topicPartition),
     fc.record({ stableOffset: anOffset, highWatermark: anOffset }),

@@ -86,7 +86,7 @@ export function inVersion<Request, Response>(
 }
 
 /** The fields of a struct without its brackets. */
-function bare(layout: string): string {
+export function bare(layout: string): string {
   return layout.startsWith('(') ? layout.slice(1, -1) : layout;
 }
 

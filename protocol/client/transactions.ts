@@ -3,6 +3,7 @@
  * of its own (KIP-890, version 2), so every request may be repeated.
  */
 import {
+  added,
   bool,
   choice,
   list,
@@ -14,7 +15,7 @@ import {
   u64,
 } from '../../base/binary/fields.ts';
 import type { ValueOf } from '../../base/binary/fields.ts';
-import { GROUP_NAME, OFFSET, PARTITION_NAME, apiOf } from './codec.ts';
+import { GROUP_NAME, OFFSET, PARTITION_NAME, apiOf, bare } from './codec.ts';
 import type { Api } from './codec.ts';
 import { newOffsetSince } from './commitPositions.ts';
 import { produce } from './produce.ts';
@@ -35,21 +36,27 @@ export const initTransactions = apiOf({
   response: struct(PRODUCER),
 });
 
+const ENLISTMENT = struct({
+  claim: CLAIM,
+  /** The commit will name the partition, so its leader need not add it first (T7). */
+  mayEnlistLate: added(1, bool),
+});
+export type ProduceInTransactionRequest = ProduceRequest & ValueOf<typeof ENLISTMENT>;
+
 /** A Produce that also adds its partition to the transaction, and opens that if necessary. */
-export const produceInTransaction: Api<
-  ProduceRequest & { readonly claim: Claim },
-  ProduceResponse
-> = {
+export const produceInTransaction: Api<ProduceInTransactionRequest, ProduceResponse> = {
   ...produce,
   apiKey: 41,
   name: 'ProduceInTransaction',
-  layout: { ...produce.layout, request: `claim ${CLAIM.layout}, ${produce.layout.request}` },
+  maxVersion: 1,
+  downgrades: true,
+  layout: { ...produce.layout, request: `${bare(ENLISTMENT.layout)}, ${produce.layout.request}` },
   writeRequest(writer, request, version) {
-    CLAIM.write(writer, request.claim, version);
+    ENLISTMENT.write(writer, request, version);
     produce.writeRequest(writer, request, version);
   },
   readRequest: (reader, version) => ({
-    claim: CLAIM.read(reader, version),
+    ...ENLISTMENT.read(reader, version),
     ...produce.readRequest(reader, version),
   }),
 };
@@ -72,13 +79,25 @@ export const stageOffsets = apiOf({
   response: struct({ isStaged: bool }),
 });
 
-/** Commits, and returns the producer of the next transaction. */
-export const commitTransaction = apiOf({
-  apiKey: 43,
-  name: 'CommitTransaction',
-  request: CLAIM,
-  response: struct(PRODUCER),
+const COMMIT = struct({
+  transactionalId: text,
+  ...PRODUCER,
+  /** Each partition whose batches had `mayEnlistLate`, with the lowest of their offsets. */
+  written: added(1, list(struct({ ...PARTITION_NAME, firstOffset: OFFSET }))),
 });
+export type CommitTransactionRequest = ValueOf<typeof COMMIT>;
+
+/** Commits, and returns the producer of the next transaction. */
+export const commitTransaction = {
+  ...apiOf({
+    apiKey: 43,
+    name: 'CommitTransaction',
+    versions: { min: 0, max: 1 },
+    request: COMMIT,
+    response: struct(PRODUCER),
+  }),
+  downgrades: true,
+};
 
 const ENDS = struct({ stableOffset: OFFSET, highWatermark: OFFSET });
 export type StableOffsetResponse = ValueOf<typeof ENDS>;

@@ -3,6 +3,7 @@
  * any node can: it turns each request into a step, and keeps no state.
  */
 import { WalrusError } from '../../../base/errors.ts';
+import { supports } from '../../../base/cluster/features.ts';
 import { TRANSACTION_MAX_TIMEOUT_MS } from '../../../base/cluster/limits.ts';
 import { transactionalIdProblem } from '../../../base/cluster/producerIds.ts';
 import { quoted } from '../../../base/text/quoting.ts';
@@ -13,7 +14,12 @@ import type { OffsetToCommit } from '../../state/commands.ts';
 import { maxTransactionTimeoutAt } from '../../state/limits.ts';
 import { currentNumberOf, hasPartition } from '../../state/transactions.ts';
 import type { Producer, TransactionPartition, TransactionalId } from '../../state/transactions.ts';
-import type { StepClaim, StepResult, TransactionStep } from '../../state/transactionSteps.ts';
+import type {
+  StepClaim,
+  StepResult,
+  TransactionStep,
+  WrittenPartition,
+} from '../../state/transactionSteps.ts';
 import type { GenerationClaim, GroupProblem } from '../groups/group.ts';
 import type { GroupCoordinator } from '../groups/groupCoordinator.ts';
 import type { GroupExpiry } from '../groups/groupExpiry.ts';
@@ -154,6 +160,24 @@ export class Transactions {
       type: 'End',
       ...claimOf(claim, record, ({ number }) => number),
       isCommitted,
+    }));
+  }
+
+  /** Commits a transaction that owns its epoch, and enlists what its leaders have not (T7). */
+  async commit(
+    claim: TransactionClaim,
+    partitions: readonly WrittenPartition[],
+  ): Promise<Producer> {
+    const { router } = this.#services;
+    const mayBeLate = (): boolean => supports(router.metadata, 'lateEnlistment');
+    if (partitions.length === 0) return await this.end(claim, true);
+    // A leader may have seen the feature level rise before this node.
+    if (!mayBeLate() && !this.hasAll(claim, partitions)) await router.barrier();
+    if (!mayBeLate()) return await this.end(claim, true);
+    return await this.#run(claim, (record) => ({
+      type: 'Commit',
+      ...claimOf(claim, record, currentNumberOf),
+      partitions,
     }));
   }
 

@@ -29,7 +29,8 @@ import type { Services } from '../../services/services.ts';
 import { OVERLOADED_MESSAGE } from '../../server/serverContext.ts';
 import type { FrontendContext } from '../../server/serverContext.ts';
 import type { ClientStream } from '../clientStream.ts';
-import type { Claim } from '../../../protocol/client/transactions.ts';
+import type { ProduceInTransactionRequest } from '../../../protocol/client/transactions.ts';
+import { retryUnenlisted } from './lateBatches.ts';
 import { claimOf, dispatch, handshake } from './dispatch.ts';
 import type { Dispatched, ServedRequest } from './dispatch.ts';
 
@@ -286,17 +287,21 @@ export class BinarySession implements StreamHandlers {
 
   /** Partitions join their transactions concurrently, and the batches still keep their order. */
   async #produceIn(
-    { claim, ...request }: ProduceRequest & { readonly claim: Claim },
+    { claim: sent, mayEnlistLate = false, ...request }: ProduceInTransactionRequest,
     reservation: Reservation,
   ): Promise<Dispatched> {
     const { produce, node, transactions } = this.#services;
+    const claim = claimOf(sent, reservation);
     const writer = produce.writer(this.#principal, request.topic, claim.transactionalId);
-    const names = [{ topic: request.topic, partition: request.partition }];
-    const enlisted = node.isEnlisted(claim, names)
-      ? undefined
-      : transactions.enlist(this.#principal, claimOf(claim, reservation), names);
+    const name = { topic: request.topic, partition: request.partition };
+    const isEnlisted = node.isEnlisted(claim, [name]);
+    const isLate =
+      !isEnlisted && mayEnlistLate && transactions.enlistLate(this.#principal, claim, name);
+    const enlisted =
+      isEnlisted || isLate ? undefined : transactions.enlist(this.#principal, claim, [name]);
     const held = { ...request, batches: copyOf(request.batches) };
-    return { response: await this.#queue(writer, held, enlisted), handed: null };
+    const stored = this.#queue(writer, held, enlisted);
+    return { response: await (isLate ? stored.catch(retryUnenlisted) : stored), handed: null };
   }
 
   /** A rebalance waits for throttled members, which can take longer than this client would. */

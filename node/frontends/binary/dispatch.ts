@@ -76,8 +76,8 @@ const HANDLERS: Handlers = {
       withCurrentOffsets(services.node, request),
     ),
   }),
-  CommitTransaction: (claim, { services, principal, reservation }) =>
-    services.transactions.end(principal, claimOf(claim, reservation), true),
+  CommitTransaction: ({ written = [], ...claim }, { services, principal, reservation }) =>
+    services.transactions.commit(principal, claimOf(claim, reservation), written),
   ListTransactions: async ({ includesIdle }, { services, principal }) => {
     const all = await services.transactions.list(principal, 'all');
     return { transactions: all.filter(({ startedAtMs }) => includesIdle || startedAtMs !== null) };

@@ -39,11 +39,12 @@ export async function leaderProducers(
     : snapshotHere(context, segmentId));
   const { table, transactions } = decodeSnapshot(snapshot);
   const starts = new Map(transactions.open.map((each) => [each.producerId, each.firstOffset]));
-  const { producerIds } = router.metadata.transactions;
+  const ids = router.metadata.transactions;
   return table.entries().map((each) => ({
     ...each,
     openSince: starts.get(each.producerId) ?? null,
-    isTransactional: starts.has(each.producerId) || producerIds.has(each.producerId),
+    isTransactional:
+      starts.has(each.producerId) || ids.withProducerId(each.producerId) !== undefined,
   }));
 }
 

@@ -5,6 +5,7 @@
  * A segment's end, as its leader gives it, is the end of the partition if the leader holds a lease
  * and has not begun to close the segment, or if the segment was still the last one after a barrier.
  */
+import { supports } from '../../../base/cluster/features.ts';
 import { sleep } from '../../../base/system/clock.ts';
 import { isWalrusError } from '../../../base/errors.ts';
 import { Backoff } from '../../../base/scheduling/backoff.ts';
@@ -233,14 +234,20 @@ export class HighWatermarks {
     return { highWatermark: end, stableOffset, logEndOffset: end, isLast: false };
   }
 
+  /** The metadata does not know the transactions that enlist late (T7). */
+  #mayHaveTransaction(segment: SegmentRecord): boolean {
+    const { metadata } = this.#router;
+    if (metadata.transactions.inPartition(segment).length > 0) return true;
+    if (metadata.transactions.byId.size === 0 || !supports(metadata, 'lateEnlistment'))
+      return false;
+    return !this.#context.segments.beginsStable(segment.segmentId);
+  }
+
   /** @returns null if only the segment's leader could tell, and it has not begun, or has ended. */
   #stableOffset(segment: SegmentRecord, highWatermark: Offset): Offset | null {
     const leader = this.#context.segments.leaderOf(segment.segmentId);
-    if (leader === undefined || segment.state !== 'OPEN') {
-      return this.#router.metadata.transactions.inPartition(segment).length === 0
-        ? highWatermark
-        : null;
-    }
+    if (leader === undefined || segment.state !== 'OPEN')
+      return this.#mayHaveTransaction(segment) ? null : highWatermark;
     const stableOffset = leader.transactions.stableOffset(highWatermark);
     if (stableOffset === highWatermark) return highWatermark;
     // Retention does not wait for a transaction.

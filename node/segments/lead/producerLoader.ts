@@ -3,6 +3,7 @@
  * base offset, from the partition's earlier segments. Without it, a retry would be stored twice.
  */
 import type { Clock } from '../../../base/system/clock.ts';
+import { supports } from '../../../base/cluster/features.ts';
 import { WalrusError, isWalrusError, type ErrorCode } from '../../../base/errors.ts';
 import type { Offset } from '../../../base/units.ts';
 import { PRODUCER_SNAPSHOT } from '../../../protocol/peer/replicas.ts';
@@ -11,7 +12,7 @@ import { ProducerStates } from '../../replication/producerStates.ts';
 import type { ReplicaHost } from '../../replication/replicaHost.ts';
 import { SegmentCopier } from '../../replication/segmentCopier.ts';
 import type { SegmentCopierOptions } from '../../replication/segmentCopier.ts';
-import { partitionRecord, successorOf } from '../../state/queries.ts';
+import { hasHoleAfter, partitionRecord, successorOf } from '../../state/queries.ts';
 import { remoteOf } from '../../state/tiering/remoteLog.ts';
 import type { ReplicaPlace, SegmentRecord } from '../../state/types.ts';
 import type { NodeSession } from '../types.ts';
@@ -115,13 +116,19 @@ export class ProducerLoader {
     return isGone || isBareHole(segment) ? new ProducerStates() : null;
   }
 
-  #open(
-    { topicId, partition, baseOffset, openedAtMs }: SegmentRecord,
-    states: ProducerStates,
-  ): void {
-    const { nextProducerId, transactions } = this.#options.metadata.state;
+  #open(segment: SegmentRecord, states: ProducerStates): void {
+    const { topicId, partition, baseOffset, openedAtMs } = segment;
+    const metadata = this.#options.metadata.state;
+    const { nextProducerId, transactions } = metadata;
+    // T7: the metadata may not know open records yet. Before a hole, they count as aborted.
+    const mayBeLate = (id: number, firstOffset: number | undefined): boolean =>
+      firstOffset !== undefined &&
+      supports(metadata, 'lateEnlistment') &&
+      states.openEpochOf(id) !== null &&
+      !hasHoleAfter(metadata, segment, firstOffset);
     states.transactions.lead(
-      (id) => transactions.ofProducer({ topicId, partition }, id) !== undefined,
+      (id, firstOffset) =>
+        transactions.ofProducer(segment, id) !== undefined || mayBeLate(id, firstOffset),
     );
     states.open({ baseOffset, openedAtMs, nextProducerId }, (batch) => {
       const key = `${topicId}/${partition}/${batch.producerId}/${batch.producerEpoch}`;

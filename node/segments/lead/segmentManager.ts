@@ -70,6 +70,8 @@ export class SegmentManager implements SegmentAppender {
   readonly #opening = new Set<SegmentId>();
   /** Why the leader of a segment could not begin, or cannot continue. */
   readonly #failures = new Map<SegmentId, WalrusError>();
+  /** Of those that could not begin, the ones whose partition has no open transaction. */
+  readonly #stable = new Set<SegmentId>();
   readonly #report: LeaderReport;
   readonly #onLeading: ((leader: SegmentLeader) => void)[] = [];
   readonly #closer: SegmentCloser;
@@ -109,6 +111,11 @@ export class SegmentManager implements SegmentAppender {
   /** The leader of a segment in any state, from when it has begun until the seal. */
   leaderOf(segmentId: SegmentId): SegmentLeader | undefined {
     return this.#leaders.get(segmentId);
+  }
+
+  /** Whether a segment whose leader has not begun is known to follow no open transaction. */
+  beginsStable(segmentId: SegmentId): boolean {
+    return this.#stable.has(segmentId);
   }
 
   /** The segments whose leader is about to begin, and so has assigned no offset. */
@@ -236,9 +243,14 @@ export class SegmentManager implements SegmentAppender {
       : change.segments;
     for (const segmentId of touched) {
       const segment = metadata.segments.get(segmentId);
-      if (segment === undefined || !isUnsealed(segment)) this.#failures.delete(segmentId);
+      if (segment === undefined || !isUnsealed(segment)) this.#forgetFailure(segmentId);
       this.#follow(segmentId, segment);
     }
+  }
+
+  #forgetFailure(segmentId: SegmentId): void {
+    this.#failures.delete(segmentId);
+    this.#stable.delete(segmentId);
   }
 
   /** Brings a segment's leader in line with its metadata record. */
@@ -286,6 +298,7 @@ export class SegmentManager implements SegmentAppender {
       if (producers === null || current === undefined || !this.#isMine(current)) return;
       // If there already is a replica, a fence has created it, and a recovery is coming.
       if (this.#isStopped || this.#options.host.replica(segmentId) !== undefined) return;
+      if (producers.transactions.openProducerIds().length === 0) this.#stable.add(segmentId);
       this.#lead(current, this.#options.host.createForLeader(current, producers), producers);
     } catch (error) {
       if (!isWalrusError(error)) throw error;
@@ -369,7 +382,7 @@ export class SegmentManager implements SegmentAppender {
       },
     });
     this.#leaders.set(segmentId, leader);
-    this.#failures.delete(segmentId);
+    this.#forgetFailure(segmentId);
     for (const listener of this.#onLeading) listener(leader);
     this.#closer.closeIfAwaited(leader);
   }

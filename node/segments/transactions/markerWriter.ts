@@ -21,6 +21,7 @@ import type {
   TransactionalId,
 } from '../../state/transactions.ts';
 import type { SegmentManager } from '../lead/segmentManager.ts';
+import { LateEnlistments } from './lateEnlistments.ts';
 
 /** Reports wait this long, so that one command has many. No client waits for them. */
 const REPORT_AFTER_MS = 10;
@@ -40,6 +41,7 @@ export interface MarkerWriterOptions {
 export type BatchAdmission = 'Accept' | 'Refresh' | WalrusError;
 
 export class MarkerWriter {
+  readonly late: LateEnlistments;
   readonly #options: MarkerWriterOptions;
   /** The ids that may owe a marker or a report here. */
   readonly #owing = new Set<string>();
@@ -50,6 +52,7 @@ export class MarkerWriter {
 
   constructor(options: MarkerWriterOptions) {
     this.#options = options;
+    this.late = new LateEnlistments(options);
     const all = (): Iterable<string> => options.metadata.state.transactions.unfinished;
     options.metadata.onApplied((change) =>
       this.#visit(change.isRestored ? all() : change.transactions),
@@ -63,6 +66,7 @@ export class MarkerWriter {
   stop(): void {
     this.#isStopped = true;
     this.#timer?.timer.cancel();
+    this.late.stop();
   }
 
   /**
@@ -78,14 +82,22 @@ export class MarkerWriter {
     const record = transactions.ofProducer(segment, producer.producerId);
     const open = record?.open ?? null;
     const isOpen = open !== null && isSame(open, producer) && hasPartition(open, segment);
+    if (this.late.isPermitted(leader, producer)) return this.#afterMarkers(leader, producer);
     if (!isFresh && !(isOpen && open.ownsEpoch)) return 'Refresh';
     if (record === undefined || !isOpen) return rejection(segment, record, producer);
     assert(
       !record.decided.some((each) => isSame(each, open) && each.number === open.number),
       'An open transaction is not decided',
     );
-    const owed = record.decided.filter((each) => hasPartition(each, segment));
-    if (this.#writeOwed(leader, owed)) return 'Accept';
+    return this.#afterMarkers(leader, producer);
+  }
+
+  /** Accepts a batch once the producer's earlier transactions have ended in the log (T2, T7). */
+  #afterMarkers(leader: SegmentLeader, { producerId }: Producer): BatchAdmission {
+    const { segment } = leader;
+    const record = this.#options.metadata.state.transactions.ofProducer(segment, producerId);
+    const owed = record?.decided.filter((each) => hasPartition(each, segment)) ?? [];
+    if (this.#writeOwed(leader, owed) && this.late.abortOrphan(leader, producerId)) return 'Accept';
     return new WalrusError('NOT_LEADER', 'The previous transaction has no marker yet');
   }
 
@@ -97,7 +109,7 @@ export class MarkerWriter {
     return decided.every((each) => {
       assert(hasPartition(each, leader.segment), 'A marker goes to a partition of its transaction');
       if (isWritten(each)) return true;
-      if (leader.state !== 'Open') return false;
+      if (leader.state !== 'Open' || !this.late.abortOrphan(leader, each.producerId)) return false;
       segments.append(
         leader.segment,
         markerBatch(each, Math.floor(clock.wallMs())),

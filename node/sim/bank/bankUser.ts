@@ -1,5 +1,5 @@
 /**
- * A bank on Kafka's protocol. Tellers make transfers in transactions, which also update or delete
+ * A bank, mostly on Kafka's protocol. Tellers make transfers in transactions, which also update or delete
  * accounts in a compacted topic. Clerks turn each debit into a receipt, exactly once. Auditors read
  * all of it meanwhile.
  */
@@ -26,6 +26,7 @@ import type { Attempt, Replay, Write } from './books.ts';
 import { changeFactors } from './factorChanger.ts';
 import { KafkaCaller } from './kafkaCaller.ts';
 import type { BankWorld } from './kafkaCaller.ts';
+import { LateTeller } from './lateTeller.ts';
 import { TRANSACTION_TIMEOUT_MS, Teller } from './teller.ts';
 
 const CALM_MS_MAX = 60_000;
@@ -76,7 +77,12 @@ export class BankUser {
       ...COMPACTED,
       'segment.entries': segmentEntries,
     });
-    const producers = [this.#transfer(1), this.#transfer(2), this.#update()];
+    const producers = [1, 2].map((version) =>
+      this.#transfer(new Teller(this.#world, `teller-${version}`, version), String(version)),
+    );
+    producers.push(this.#update());
+    if (this.#plan.hasLateTeller)
+      producers.push(this.#transfer(new LateTeller(this.#world, 'teller-late'), 'late'));
     this.#busyCount = producers.length;
     for (const each of producers) this.#spawn(each.then(() => (this.#busyCount -= 1)));
     this.#spawn(this.#follow(CREDITS));
@@ -97,13 +103,12 @@ export class BankUser {
   }
 
   /** Some transfers are aborted, some left to a new instance, and the last one to its timeout. */
-  async #transfer(version: number): Promise<void> {
+  async #transfer(teller: Teller | LateTeller, label: string): Promise<void> {
     const { random } = this.#world;
-    const teller = new Teller(this.#world, `teller-${version}`, version);
     let isUsable = false;
     for (let left = this.#plan.transferCount; left >= 0; left -= 1) {
       if (!isUsable) await teller.init();
-      const name = `transfer-${version}.${left}`;
+      const name = `transfer-${label}.${left}`;
       const halves = [DEBITS, CREDITS].map((to) => ({ to, key: name, value: name }));
       const writes = [...halves, this.#accountWrite(name)];
       if (chance(random, 0.5)) writes.reverse();
@@ -115,7 +120,7 @@ export class BankUser {
     }
   }
 
-  async #writeAll(teller: Teller, attempt: Attempt): Promise<boolean> {
+  async #writeAll(teller: Teller | LateTeller, attempt: Attempt): Promise<boolean> {
     for (const write of attempt.writes) if (!(await teller.write(attempt, write))) return false;
     return true;
   }

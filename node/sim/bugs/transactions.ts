@@ -146,4 +146,98 @@ export const TRANSACTION_BUGS: readonly PlantedBug[] = [
       },
     ],
   },
+  {
+    name: 'OrphanStays',
+    focus: 'troubledBank',
+    rule: 'T7',
+    what: 'a leader leaves the records of an epoch that the metadata never knew to the next marker',
+    foundBy: ['NoAbortedRead', 'NothingHangs'],
+    seeds: 20,
+    knownSeed: 1,
+    changes: [
+      {
+        file: 'node/segments/transactions/lateEnlistments.ts',
+        find: 'producer === null || this.#ownerOf(producer) !== null',
+        replace: 'true',
+      },
+    ],
+  },
+  {
+    name: 'CurrentEpochAborted',
+    focus: 'troubledBank',
+    rule: 'T7',
+    what: 'a leader aborts records whose transaction may still commit',
+    foundBy: ['NoAbortedRead', 'TransactionWhole', 'StableOffset'],
+    seeds: 20,
+    knownSeed: 1,
+    changes: [
+      {
+        file: 'node/segments/transactions/lateEnlistments.ts',
+        find: ' || this.#ownerOf(producer) !== null) return true',
+        replace: ') return true',
+      },
+    ],
+  },
+  {
+    name: 'NeverAdopted',
+    focus: 'troubledBank',
+    rule: 'T7',
+    what: 'a leader does not enlist the partition of a producer that has stopped',
+    foundBy: ['NothingHangs', 'Progress'],
+    seeds: 20,
+    changes: [
+      {
+        file: 'node/segments/transactions/lateEnlistments.ts',
+        find: "owner !== null && watch.stage === 'Due'",
+        replace: 'false',
+      },
+    ],
+  },
+  {
+    name: 'SuccessorForgetsLateRecords',
+    focus: 'troubledBank',
+    rule: 'T7',
+    what: 'a new leader forgets the open records that the metadata does not know',
+    foundBy: ['NoAbortedRead', 'TransactionWhole', 'StableOffset', 'NothingHangs'],
+    seeds: 20,
+    knownSeed: 1,
+    changes: [
+      {
+        file: 'node/segments/lead/producerLoader.ts',
+        find: ' || mayBeLate(id, firstOffset)',
+        replace: '',
+      },
+    ],
+  },
+  {
+    name: 'OrphanTakesNumber',
+    focus: 'troubledBank',
+    rule: 'T7',
+    what: "an orphan's marker passes for that of the next transaction",
+    foundBy: ['NoAbortedRead', 'TransactionWhole', 'StableOffset', 'NothingHangs'],
+    seeds: 20,
+    changes: [
+      {
+        file: 'node/segments/transactions/lateEnlistments.ts',
+        find: 'next - 1 +',
+        replace: 'next +',
+      },
+    ],
+  },
+  {
+    name: 'CommitNamesNothing',
+    focus: 'troubledBank',
+    rule: 'T7',
+    what: 'a commit does not enlist its partitions',
+    foundBy: ['NoAbortedRead', 'TransactionWhole', 'StableOffset', 'NoFalseFailure'],
+    seeds: 20,
+    knownSeed: 1,
+    changes: [
+      {
+        file: 'node/state/handlers/transactionContent.ts',
+        find: "type: 'Add', partitions }",
+        replace: "type: 'Add', partitions: [] }",
+      },
+    ],
+  },
 ];

@@ -123,6 +123,7 @@ export const WORKLOAD_BUGS: readonly PlantedBug[] = [
     foundBy: ['JobsExist'],
     focus: 'troubledQueue',
     seeds: 60,
+    knownSeed: 6,
     changes: [
       { file: `${SHARES}/localShares.ts`, find: 'delivery.early === null ||', replace: 'true ||' },
     ],
@@ -134,6 +135,7 @@ export const WORKLOAD_BUGS: readonly PlantedBug[] = [
     foundBy: ['JobsExist'],
     focus: 'troubledQueue',
     seeds: 60,
+    knownSeed: 6,
     changes: [
       {
         file: 'node/state/handlers/sealAndOpen.ts',

@@ -1,4 +1,4 @@
-/** T1-T6, as the clients of the bank see them. */
+/** T1-T7, as the clients of the bank see them. */
 import { ACCOUNTS, DEBITS, RECEIPTS } from '../bank/books.ts';
 import type { Attempt, Books, Entry, Replay } from '../bank/books.ts';
 import { Violation } from '../history.ts';

@@ -44,6 +44,10 @@ const STEP_FIELDS: { readonly [T in StepType]: Field<Omit<StepOf<T>, 'type'>> } 
   Done: struct({ ...NUMBERED, partitions: PARTITIONS }),
   Abort: struct(NUMBERED),
   Expire: struct({ transactionalId: text, usedAtMs: u64 }),
+  Commit: struct({
+    ...CLAIM,
+    partitions: list(struct({ topic: text, partition: u32, firstOffset: u64 })),
+  }),
 };
 const STEP_TYPES = Object.keys(STEP_FIELDS) as StepType[];
 

@@ -13,7 +13,7 @@ import type { Refusal } from '../result.ts';
 import { partitionKey } from '../partitionKey.ts';
 import type { Producer, TransactionalId } from '../transactions.ts';
 import type { StepOf, StepResult, TransactionStep } from '../transactionSteps.ts';
-import { add, checkProducer, isSame, stage, stale } from './transactionContent.ts';
+import { add, addWritten, checkProducer, isSame, stage, stale } from './transactionContent.ts';
 import { abortOpen, newProducer, withDecision, withNextEpoch } from './transactionEnds.ts';
 
 const NO_PRODUCER = { ok: true, producerId: -1, producerEpoch: -1 } as const;
@@ -42,7 +42,7 @@ function applyStep(state: MutableMetadata, step: TransactionStep, nowMs: number)
 function byProducer(
   state: MutableMetadata,
   record: TransactionalId | undefined,
-  step: StepOf<'Add' | 'Stage' | 'End'>,
+  step: StepOf<'Add' | 'Stage' | 'End' | 'Commit'>,
   nowMs: number,
 ): TransactionalId | Refusal {
   if (record === undefined)
@@ -54,6 +54,8 @@ function byProducer(
       return stage(state, record, step, nowMs);
     case 'End':
       return end(state, record, step);
+    case 'Commit':
+      return commit(state, record, step, nowMs);
     default:
       return assertNever(step, 'A step must be known');
   }
@@ -128,6 +130,17 @@ function end(
   return raisesEpoch || record.open?.ownsEpoch === true
     ? endWithEpoch(state, record, step)
     : endByNumber(state, record, step);
+}
+
+function commit(
+  state: MutableMetadata,
+  record: TransactionalId,
+  step: StepOf<'Commit'>,
+  nowMs: number,
+): TransactionalId | Refusal {
+  // With another epoch, it is a repeat or is fenced, as an End would be.
+  const whole = isSame(record, step) ? addWritten(state, record, step, nowMs) : record;
+  return 'ok' in whole ? whole : end(state, whole, { ...step, type: 'End', isCommitted: true });
 }
 
 function endWithEpoch(

@@ -6,6 +6,7 @@ import {
   MAX_TRANSACTION_ENTRIES,
 } from '../limits.ts';
 import type { MutableMetadata } from '../mutableMetadata.ts';
+import { hasHoleAfter } from '../queries.ts';
 import { refuse } from '../result.ts';
 import type { Refusal } from '../result.ts';
 import { currentNumberOf } from '../transactions.ts';
@@ -103,6 +104,29 @@ export function add(
   }
   if (open === record.open && byKey.size === open.partitions.length) return record;
   return opened(state, record, { ...open, partitions: [...byKey.values()] });
+}
+
+/**
+ * Adds the partitions that a commit names (T7). An unclean seal could not abort a transaction that
+ * it did not know of, so that is checked here. A deleted topic needs no marker.
+ */
+export function addWritten(
+  state: MutableMetadata,
+  record: TransactionalId,
+  step: StepOf<'Commit'>,
+  nowMs: number,
+): TransactionalId | Refusal {
+  const lost = step.partitions.find((each) => hasHoleAfter(state, each, each.firstOffset));
+  if (lost !== undefined) {
+    const why = `its records in ${lost.topic}/${lost.partition} may have been lost`;
+    return refuse('INVALID_TRANSACTION_STATE', why);
+  }
+  const partitions = step.partitions.flatMap(({ topic: name, partition }) => {
+    const topic = state.topics.get(name);
+    if (topic === undefined || partition >= topic.partitions.length) return [];
+    return { topic: name, topicId: topic.topicId, partition };
+  });
+  return add(state, record, { ...step, type: 'Add', partitions }, nowMs);
 }
 
 /**

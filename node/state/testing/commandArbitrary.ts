@@ -108,6 +108,13 @@ const aStep = fc.oneof(
   fc.record({ ...named('Done'), ...numbered, partitions }),
   fc.record({ ...named('Abort'), ...numbered }),
   fc.record({ ...named('Expire'), transactionalId: text, usedAtMs: u64 }),
+  fc.record({
+    ...named('Commit'),
+    ...claim,
+    partitions: fc.array(fc.record({ topic: text, partition: u32, firstOffset: u64 }), {
+      maxLength: 3,
+    }),
+  }),
 );
 
 const aTopic = fc.record({ name: text, topicId: u64 });

@@ -57,6 +57,11 @@ function stepsFor({ random, state }: StepMaterial, record: TransactionalId): Tra
     },
     { type: 'End', ...claim, isCommitted: true },
     { type: 'End', ...claim, isCommitted: false },
+    {
+      type: 'Commit',
+      ...claim,
+      partitions: partitions.map((each) => ({ ...each, firstOffset: 0 })),
+    },
     { type: 'Done', transactionalId, producerId, number: decided[0]?.number ?? 0, partitions },
     { type: 'Abort', transactionalId, producerId, number },
     { type: 'Expire', transactionalId, usedAtMs },
