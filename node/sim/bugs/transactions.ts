@@ -216,6 +216,7 @@ export const TRANSACTION_BUGS: readonly PlantedBug[] = [
     what: "an orphan's marker passes for that of the next transaction",
     foundBy: ['NoAbortedRead', 'TransactionWhole', 'StableOffset', 'NothingHangs'],
     seeds: 20,
+    knownSeed: 1,
     changes: [
       {
         file: 'node/segments/transactions/lateEnlistments.ts',
