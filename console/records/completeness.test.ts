@@ -7,6 +7,8 @@ test('a list is complete up to the earliest partition that has more', () => {
     { partition: 1, offset: 4, timestampMs: 900 },
     { partition: 2, offset: 0, timestampMs: 1 },
   ];
-  const ends = [500, 50, 1].map((highWatermark, partition) => ({ partition, highWatermark }));
-  expect(completeUntilMs(rows, ends)).toBe(10);
+  const ends = (...marks: number[]) =>
+    marks.map((highWatermark, partition) => ({ partition, logStartOffset: 0, highWatermark }));
+  expect(completeUntilMs(rows, ends(500, 50, 1, 0))).toBe(10);
+  expect(completeUntilMs(rows, ends(500, 50, 1, 7))).toBeNull();
 });

@@ -8,6 +8,7 @@ interface Row {
 
 interface PartitionEnd {
   readonly partition: number;
+  readonly logStartOffset: number;
   readonly highWatermark: number | null;
 }
 
@@ -17,6 +18,11 @@ export function completeUntilMs(
   ends: readonly PartitionEnd[],
 ): number | null {
   const lastRows = new Map(rows.map((row) => [row.partition, row]));
+  // A partition whose turn has not come may have the earliest records of all.
+  if (
+    ends.some((each) => !lastRows.has(each.partition) && each.highWatermark !== each.logStartOffset)
+  )
+    return null;
   const times = ends.flatMap(({ partition, highWatermark }) => {
     const last = lastRows.get(partition);
     return last === undefined || last.offset + 1 === highWatermark ? [] : last.timestampMs;

@@ -127,6 +127,13 @@ test('a quota needs a subject and a limit, keeps "unlimited", and is removed', a
   expect(await site.page.getByLabel('Connections').inputValue()).toBe('unlimited');
   await site.click('Save');
   await site.sees('1.5 MiB/s');
+  await site.click('Set quota');
+  await site.fill({ User: 'ann', Connections: '1' });
+  await site.click('Save');
+  await site.sees('ann already has a quota');
+  await site.page.keyboard.press('Escape');
+  await site.page.setViewportSize({ width: 390, height: 800 });
+  await site.needsNoScrolling(site.page.getByRole('button', { name: 'Remove quota of ann' }));
   await site.act('Remove quota of ann', {});
   expect(await site.api('GET /quotas')).toEqual({ quotas: [] });
 });

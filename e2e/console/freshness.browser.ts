@@ -65,6 +65,53 @@ test('a search finds an enum, a header and a long, also if the decoder fails to 
   await site.sees('Check the names of the fields');
 });
 
+test('a search finds a decimal, and a filter follows the Case box and both spellings', async () => {
+  const total = { type: 'bytes', logicalType: 'decimal', precision: 6, scale: 2 };
+  const fields = [
+    { name: 'total', type: total },
+    { name: 'paid_by', type: 'string' },
+  ];
+  await run('topic create bills');
+  await run(
+    'schema register bills-value FILE',
+    JSON.stringify({ type: 'record', name: 'Bill', fields }),
+  );
+  await run('produce bills FILE --encode', '{"total":"19.90","paid_by":"CARD"}');
+  const found = {
+    'search=19.90': 1,
+    'search=19.90&in=headers': 0,
+    'where=paidBy = card': 1,
+    'where=paidBy = card&matchCase=true': 0,
+  };
+  for (const [query, count] of Object.entries(found)) {
+    await site.open('/topics');
+    await site.open(`/topics/bills?${query}`);
+    await site.sees(`Found ${count} in 1 record`);
+  }
+});
+
+test('JSON with a replacement character or a byte-order mark is shown and filtered', async () => {
+  await run('topic create notes');
+  const notes = ['{"n":1,"text":"caf\ufffd"}', '\ufeff{"n":1}'];
+  const records = notes.map((text) => ({
+    value: { base64: Buffer.from(text).toString('base64') },
+  }));
+  await site.api('POST /topics/notes/records', records);
+  await site.open('/topics/notes?where=n = 1');
+  await site.sees('Found 2 in 2 records');
+  await site.sees(notes[0]!, site.page.getByRole('table'));
+});
+
+test('figures and errors are explained in the words of the page', async () => {
+  await site.open('/');
+  await site.sees('Topics, one replica each');
+  await site.open('/clients/heaviest');
+  await site.sees('Sorted by load over the last ten seconds');
+  await site.open('/topics/notes?record=first');
+  await site.sees('This link names no record');
+  expect(await site.page.locator('body').innerText()).not.toContain('NaN');
+});
+
 test('a subject that is deleted and registered again shows its new text', async () => {
   await run('schema register parts FILE', schemaOf('before'));
   await site.open('/schemas/parts');
@@ -131,9 +178,7 @@ test('one dead letter is found by its key and discarded, also on a phone', async
   await site.click('Find');
   await site.page.setViewportSize({ width: 390, height: 800 });
   const discard = region('Dead letters').getByRole('button', { name: 'Discard jobs/0 at 1' });
-  await discard.waitFor();
-  const { x, width } = (await discard.boundingBox())!;
-  expect(x + width).toBeLessThanOrEqual(390);
+  await site.needsNoScrolling(discard);
   await discard.click();
   await site.sees('Job jobs/0 at 1 with key bob');
   await site.click('Discard');

@@ -125,6 +125,18 @@ test("an outside registry's latest schema encodes a produced record", async () =
   expect(records).toMatchObject([{ value: { base64: expect.stringMatching(/^AAAAAA/) } }]);
 });
 
+test('a record without a schema is produced while the registry is down', async () => {
+  await site.api('POST /topics', { name: 'plain' });
+  const failure = { code: 'CONNECTION_FAILED', message: 'The registry is down', retriable: true };
+  await site.page.route(/schemas/, (route) => route.fulfill({ status: 503, json: failure }));
+  await site.open('/topics/plain');
+  await site.click('Produce record');
+  await site.sees('The registry is down');
+  await site.fill({ Key: 'k', Value: 'typed', Format: 'Plain' });
+  await site.click('Produce');
+  await site.sees('typed', site.page.getByRole('table'));
+});
+
 test("Python's JSON is searched, shown and filtered exactly", async () => {
   await site.api('POST /topics', { name: 'people' });
   await site.api(

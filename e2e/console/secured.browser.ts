@@ -127,6 +127,7 @@ test('a user sees what the ACLs allow, until the user is deleted', async () => {
   expect(await page.locator('.header button').count()).toBe(0);
   await page.request.delete(`${site.origin(1)}/api/v1/users/ann`, AS_ROOT);
   await site.sees('Sign in to Walrus');
+  await site.sees('Your session has ended');
 });
 
 test('a user who is created again is told of the old ACLs, and no other name matches', async () => {

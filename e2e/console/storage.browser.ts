@@ -26,6 +26,11 @@ test('a storage quota shows its usage, and is set, changed and removed', async (
   });
   await site.sees('web.');
   await site.look('storage');
+  await site.click('Set storage quota');
+  await site.fill({ 'Topic prefix': 'web.', 'Limit for all replicas': '5 GiB' });
+  await site.page.locator('dialog .primary').click();
+  await site.sees(/web\. already has a quota of 1(\.0+)? GiB/);
+  await site.page.keyboard.press('Escape');
   await site.click('Edit quota of web.');
   await site.look('storage-form');
   await site.page.keyboard.press('Escape');

@@ -158,6 +158,13 @@ export class Site {
     expect(x + width).toBeLessThanOrEqual(this.page.viewportSize()!.width);
   }
 
+  /** Checks that a button ends within the window. */
+  async needsNoScrolling(button: Locator): Promise<void> {
+    await button.first().waitFor();
+    const { x, width } = (await button.first().boundingBox())!;
+    expect(x + width).toBeLessThanOrEqual(this.page.viewportSize()!.width);
+  }
+
   /** Checks that the page fits its window, and takes its pictures if they are wanted. */
   async look(name: string): Promise<void> {
     for (const colorScheme of SCREENSHOTS === undefined ? [] : (['dark', 'light'] as const)) {
