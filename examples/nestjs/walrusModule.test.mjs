@@ -10,9 +10,14 @@ class MailProcessor {
   started = Promise.withResolvers();
   sent = [];
 
+  constructor(receipts) {
+    this.receipts = receipts;
+  }
+
   async process({ value }) {
     this.started.resolve();
     await sleep(500);
+    await this.receipts.deliver({ value: value.to });
     this.sent.push(value.to);
   }
 }
@@ -20,18 +25,23 @@ class MailProcessor {
 // oxlint-disable-next-line typescript/no-extraneous-class -- NestJS knows a module by its class
 class AppModule {
   static at(addresses) {
-    const producers = [{ topic: 'mails', valueSerializer: json() }];
+    const producers = [{ topic: 'mails', valueSerializer: json() }, { topic: 'receipts' }];
+    const processor = {
+      provide: MailProcessor,
+      useFactory: (receipts) => new MailProcessor(receipts),
+      inject: [producerOf('receipts')],
+    };
     const queue = { topic: 'mails', group: 'mailers', valueDeserializer: json() };
     return {
       module: AppModule,
       imports: [WalrusModule.forRoot({ addresses, producers })],
-      providers: [MailProcessor, workerFor(MailProcessor, queue)],
+      providers: [processor, workerFor(MailProcessor, queue)],
     };
   }
 }
 
-test('a shutdown lets the running job finish', { timeout: 120_000 }, async () => {
-  await using cluster = await startCluster({ topics: ['mails'] });
+test('a shutdown lets the running job finish, and produce', { timeout: 120_000 }, async () => {
+  await using cluster = await startCluster({ topics: ['mails', 'receipts'] });
   const { addresses } = cluster;
   const app = await NestFactory.createApplicationContext(AppModule.at(addresses));
   const processor = app.get(MailProcessor);
