@@ -256,6 +256,22 @@ test.each([
   rmSync(folder, { recursive: true });
 });
 
+test('walrus node --print-config warns of an admin token that a node would reject', async () => {
+  const folder = mkdtempSync(path.join(os.tmpdir(), 'walrus-cli-'));
+  const file = path.join(folder, 'token');
+  const warningsWith = async (token: string): Promise<string> => {
+    writeFileSync(file, token);
+    let warnings = '';
+    const streams = { out: () => undefined, err: (text: string) => void (warnings += text) };
+    const line = ['node', '--admin-token-file', file, '--print-config'];
+    expect(await dispatch(line, { streams, signal: new AbortController().signal })).toBe(0);
+    return warnings;
+  };
+  expect(await warningsWith('9c1f07b2e45ad836')).toMatch(/would not start.*32 random characters/);
+  expect(await warningsWith('9c1f07b2e45ad8366b0e93f1a7c25d48')).toBe('');
+  rmSync(folder, { recursive: true });
+});
+
 describe('Output', () => {
   function said(isTerminal: boolean, say: (output: Output) => void): string {
     let text = '';

@@ -47,7 +47,8 @@ export const clusterRestore: CommandBody = {
       return undefined;
     }
     checkPrefixes(args);
-    const { settings } = (await nodeConfigOf(args, output)) ?? {};
+    const purpose = context.args.includes('--yes') ? 'run' : 'inspect';
+    const { settings } = (await nodeConfigOf(args, output, purpose)) ?? {};
     if (settings === undefined) return EXIT.usage;
     if (settings.restoreFrom === '')
       throw new UsageError('cluster restore needs --restore-from LOCATION');
@@ -63,7 +64,7 @@ export const clusterRestore: CommandBody = {
       if (backups.length === 0) output.warn(NO_BACKUPS);
       return undefined;
     }
-    if (!context.args.includes('--yes')) return await examine(context, settings, checkpoint);
+    if (purpose === 'inspect') return await examine(context, settings, checkpoint);
     checkFounder(settings);
     const report = await reportRestore(settings);
     print(output, report, settings);
@@ -117,7 +118,8 @@ async function examine(
   if (context.signal.aborted) return EXIT.interrupted;
   if (context.args.includes('--verify')) return code;
   const anyway = code === EXIT.ok ? '' : ' anyway';
-  context.output.note(`Nothing was changed. Add --yes to start the new cluster${anyway}.`);
+  const nodes = settings.seeds.length > 0 ? ', or start all its nodes with these settings' : '';
+  context.output.note(`Nothing was changed. Add --yes to start the new cluster${anyway}${nodes}.`);
   return code;
 }
 

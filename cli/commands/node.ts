@@ -1,9 +1,12 @@
 /** `walrus node`: runs one node in this process. */
 import process from 'node:process';
+import { isWalrusError } from '../../base/errors.ts';
+import { readAdminTokens } from '../../client/io/adminToken.ts';
 import {
   commandFlags,
   describeConfig,
   printConfig,
+  type ConfigPurpose,
   type ResolvedConfig,
 } from '../../node/config/config.ts';
 import { SETTING_NAMES, flagsOf, settingOf } from '../../node/config/settings.ts';
@@ -35,10 +38,11 @@ export const node: CommandBody = {
       context.output.result(SETTING_NAMES, settingsHelp());
       return undefined;
     }
-    const config = await nodeConfigOf(argv, context.output);
+    const config = await nodeConfigOf(argv, context.output, 'run');
     if (config === null) return EXIT.usage;
     if (command.shouldPrintConfig) {
       context.output.result(describeConfig(config), printConfig(config).trimEnd());
+      warnOfTokenFile(config.settings.adminTokenFile, context.output);
       return undefined;
     }
     // Only a running node needs the other modules.
@@ -52,10 +56,22 @@ export const node: CommandBody = {
 export async function nodeConfigOf(
   argv: readonly string[],
   output: Output,
+  purpose: ConfigPurpose,
 ): Promise<ResolvedConfig | null> {
-  const config = await readNodeConfig(argv);
+  const config = await readNodeConfig(argv, process.env, { purpose });
   for (const error of config.errors) output.error(error);
   return config.errors.length === 0 ? config : null;
+}
+
+/** It is only a warning, because settings can be checked on a machine that lacks the secrets. */
+function warnOfTokenFile(file: string, output: Output): void {
+  if (file === '') return;
+  try {
+    readAdminTokens(file);
+  } catch (error) {
+    if (!isWalrusError(error)) throw error;
+    output.warn(`a node would not start here. ${error.message}`);
+  }
 }
 
 function settingsHelp(): string[] {

@@ -1,4 +1,5 @@
 /** Compares the plan of a forced recovery with the cluster's newest backup. */
+import process from 'node:process';
 import { flagWith, walrusCommand } from '../../base/text/printedCommand.ts';
 import { counted } from '../../base/text/counted.ts';
 import { WalrusError, isWalrusError } from '../../base/errors.ts';
@@ -74,7 +75,7 @@ async function newestBackup(
     const value = textOf(context, flag);
     return value === undefined ? [] : [`--${flag}`, value];
   });
-  const { settings, errors } = await readNodeConfig(args);
+  const { settings, errors } = await readNodeConfig(args, process.env, { purpose: 'inspect' });
   const location = settings.objectStore;
   if (location === '') return errors[0]?.message ?? 'give --object-store or --config';
   try {

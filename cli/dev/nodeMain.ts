@@ -39,7 +39,7 @@ if (!process.connected) onOrphaned(); // while the modules were loading
 
 try {
   // The nodes share a developer's machine, and would start more slowly with I/O threads.
-  const { settings, errors } = await readNodeConfig(flags, process.env, 1);
+  const { settings, errors } = await readNodeConfig(flags, process.env, { cpuCount: 1 });
   if (errors[0] !== undefined) throw errors[0];
   await serveNode(settings, stop.signal, (node) => (running = node));
 } catch (error) {

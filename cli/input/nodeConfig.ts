@@ -3,23 +3,23 @@ import os from 'node:os';
 import process from 'node:process';
 import { WalrusError } from '../../base/errors.ts';
 import { commandFlags, resolveConfig } from '../../node/config/config.ts';
+import type { ConfigInput } from '../../node/config/config.ts';
 import { memoryLimitBytes } from '../../node/io/process/containerMemory.ts';
 import { fileProblem } from '../../client/io/userFile.ts';
 
-/**
- * Returns the settings, with what is wrong with them.
- * @param cpuCount - For the default of I/O threads, which are tested only on Linux.
- */
+/** Returns the settings, with what is wrong with them. */
 export async function readNodeConfig(
   argv: readonly string[],
   env = process.env,
-  cpuCount = process.platform === 'linux' ? os.availableParallelism() : 1,
+  options: Pick<ConfigInput, 'cpuCount' | 'purpose'> = {},
 ): Promise<ReturnType<typeof resolveConfig>> {
   const input = { argv, env };
   return resolveConfig({
     ...input,
     memoryLimitBytes: memoryLimitBytes(),
-    cpuCount,
+    // It decides the default of I/O threads, which are tested only on Linux.
+    cpuCount: process.platform === 'linux' ? os.availableParallelism() : 1,
+    ...options,
     ...(await fileOf(commandFlags(input).configPath)),
   });
 }

@@ -22,6 +22,8 @@ export type { CommandFlags } from './sources.ts';
 /** At least this many of Raft's heartbeats fall into the shortest wait for an election. */
 export const ELECTION_HEARTBEATS_MIN = 3;
 
+export type ConfigPurpose = 'run' | 'inspect';
+
 export interface ConfigInput {
   /** The arguments after `walrus node`. */
   readonly argv: readonly string[];
@@ -32,6 +34,11 @@ export interface ConfigInput {
   readonly memoryLimitBytes?: number;
   /** How many CPUs the process may use. Default: one. */
   readonly cpuCount?: number;
+  /**
+   * `inspect` is for a command that only reads a disk or a store. It opens no port, so it needs no
+   * protection, and the variables of commands are meant for it. Default: `run`.
+   */
+  readonly purpose?: ConfigPurpose;
 }
 
 export interface ResolvedConfig {
@@ -75,11 +82,13 @@ export function resolveConfig(input: ConfigInput): ResolvedConfig {
   deriveDefaults(values, sources, input);
   const settings = values as NodeSettings;
   const isGiven = (name: SettingName): boolean => sources[name] !== 'default';
-  problems.push(
-    ...contradictions(settings),
-    ...impliedProtectionProblems({ settings, env: input.env, isGiven }),
-    ...(isGiven('accessControl') ? [] : openPortProblems(settings)),
-  );
+  problems.push(...contradictions(settings));
+  if (input.purpose !== 'inspect') {
+    problems.push(
+      ...impliedProtectionProblems({ settings, env: input.env, isGiven }),
+      ...(isGiven('accessControl') ? [] : openPortProblems(settings)),
+    );
+  }
   return {
     settings,
     sources: sources as Record<SettingName, string>,
