@@ -88,7 +88,10 @@ function checkEnd(disk: Disk, directory: string, last: ScannedSegment | null): v
   if (synced === null || synced.sequence < sequence) return;
   const end = synced.sequence === sequence ? (last?.end ?? 0) : 0;
   if (end >= synced.end) return;
-  const problem = `it is missing, cut short or an older copy, as ${syncedPath(directory)} shows; ${REPLACE_DISK}`;
+  // The manuals of 0.9.0 and 0.10.0 advise deleting the file that this message names.
+  const problem =
+    `it is missing, cut short or an older copy, as ${syncedPath(directory)} shows. ` +
+    `Keep that file, or the node can mix up the records of two topics; ${REPLACE_DISK}`;
   throw corrupt(segmentPath(directory, synced.sequence), problem, end);
 }
 
