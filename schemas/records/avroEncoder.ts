@@ -152,10 +152,9 @@ class Writer {
 
   #writeRecord({ name, fields }: AvroKind<'record'>, value: unknown): void {
     const given = toFields(value);
-    const names = FIELD_NAMES.getOrInsertComputed(
-      fields,
-      () => new Set(fields.map((field) => field.name)),
-    );
+    // The console runs this too, and not every browser has `getOrInsertComputed`.
+    const names = FIELD_NAMES.get(fields) ?? new Set(fields.map((field) => field.name));
+    FIELD_NAMES.set(fields, names);
     const unknown = Object.keys(given).find((each) => !names.has(each));
     if (unknown !== undefined) throw FieldError.at(unknown, `${name} has no such field`);
     for (const field of fields) {
