@@ -46,6 +46,7 @@
  */
 import { ByteReader, ByteWriter, encodeUtf8, withArticle } from '../../base/binary/bytes.ts';
 import { crc32c } from '../../base/binary/crc32c.ts';
+import { crc32cOfReceived } from '../../base/binary/runningChecksums.ts';
 import { WalrusError } from '../../base/errors.ts';
 import type { NodeId } from '../../base/units.ts';
 import { NODE_ID } from '../client/codec.ts';
@@ -110,7 +111,9 @@ export function openPeerFrame(frame: Uint8Array): Uint8Array {
   if (frame.length < CRC_BYTES) throw damaged(`it has ${frame.length} bytes`);
   const stored = new ByteReader(frame, 'peer frame').u32();
   const payload = frame.subarray(CRC_BYTES);
-  const computed = checksumOf([payload]);
+  const computed = isAppendTable(payload)
+    ? checksumOfTable([payload])
+    : crc32cOfReceived(payload, 0);
   if (computed !== stored) throw damaged(`its CRC-32C is ${computed}, not ${stored}`);
   return payload;
 }
