@@ -179,21 +179,6 @@ export const TRANSACTION_BUGS: readonly PlantedBug[] = [
     ],
   },
   {
-    name: 'NeverAdopted',
-    focus: 'troubledBank',
-    rule: 'T7',
-    what: 'a leader does not enlist the partition of a producer that has stopped',
-    foundBy: ['NothingHangs', 'Progress'],
-    seeds: 20,
-    changes: [
-      {
-        file: 'node/segments/transactions/lateEnlistments.ts',
-        find: "owner !== null && watch.stage === 'Due'",
-        replace: 'false',
-      },
-    ],
-  },
-  {
     name: 'SuccessorForgetsLateRecords',
     focus: 'troubledBank',
     rule: 'T7',

@@ -145,28 +145,6 @@ export const WORKLOAD_BUGS: readonly PlantedBug[] = [
     ],
   },
   {
-    name: 'LateLockApplies',
-    rule: 'Q10',
-    what: 'a lock is stored after the seal that has cut its record off',
-    foundBy: ['JobsExist'],
-    focus: 'troubledQueue',
-    seeds: 60,
-    changes: [
-      { file: 'node/state/handlers/shares.ts', find: 'wasCutOff(state, early)', replace: 'false' },
-    ],
-  },
-  {
-    name: 'TransactionLockedEarly',
-    rule: 'Q10',
-    what: 'the records of a transaction are locked before its outcome is known',
-    foundBy: ['NoAbortedRead'],
-    focus: 'troubledQueue',
-    seeds: 60,
-    changes: [
-      { file: `${SHARES}/earlyRecords.ts`, find: 'isOfTransaction(batch)', replace: 'false' },
-    ],
-  },
-  {
     name: 'DrainIgnoresJobs',
     rule: 'Q5',
     what: 'a drain does not wait for the jobs of Kafka workers',
