@@ -78,7 +78,7 @@ function ProduceForm(topic: Topic): ReactNode {
   return (
     <Form submit="Produce" onSubmit={(values) => produce(topic.name, values)}>
       {error !== undefined && (
-        <Notice tone="warning" title={error.message}>
+        <Notice tone="warning" title={`${error.message.replace(/\.$/, '')}.`}>
           If the topic has no schema, choose the format “Text, without any schema”.
         </Notice>
       )}

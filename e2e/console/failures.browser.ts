@@ -19,7 +19,8 @@ test("a proxy's JSON error leaves the outcome open, and the page standing", asyn
   await site.open('/topics/jobs');
   await site.click('Produce record');
   await site.fill({ Value: 'typed' });
-  await site.page.route(/\/api\//, (route) =>
+  // Without its schemas, the record would not be sent at all.
+  await site.page.route(/\/api\/(?!.*\/schemas)/, (route) =>
     route.fulfill({ status: 504, json: { error: 'Gateway timeout' } }),
   );
   await site.click('Produce');
