@@ -8,6 +8,8 @@ export const ROOT = path.resolve(import.meta.dirname, '../..');
 export const BUNDLES = path.join(ROOT, '.cache', 'bundles');
 /** Names the latest bundle, and has the stamp of each file that went into it. */
 export const MANIFEST = path.join(BUNDLES, 'latest.json');
+/** A build takes about two seconds. A node that waits for it has not logged anything yet. */
+const BUILD_MS_MAX = 30_000;
 
 /** Returns a number that changes with a file. No tool can set this time back, as it can mtime. */
 export function stampOf(file) {
@@ -26,6 +28,8 @@ export function findFresh() {
 function rebuild() {
   spawnSync(process.execPath, [path.join(import.meta.dirname, 'forCheckout.ts')], {
     stdio: 'ignore',
+    timeout: BUILD_MS_MAX,
+    killSignal: 'SIGKILL',
     env: { ...process.env, NODE_OPTIONS: '' },
   });
   return findFresh();
@@ -33,7 +37,8 @@ function rebuild() {
 
 /**
  * Returns the bundle's folder, after building it if a source has changed. Returns null if the
- * checkout is read-only, lacks esbuild or has a syntax error. The source then runs instead.
+ * checkout is read-only, lacks esbuild or has a syntax error, or if the build takes too long. The
+ * source then runs instead.
  */
 export function currentBundle() {
   return findFresh() ?? rebuild();

@@ -13,7 +13,7 @@ import { BUNDLES, MANIFEST, ROOT, findFresh, stampOf } from './current.mjs';
 
 /** At this many bundles, the older half is deleted. */
 const BUNDLE_COUNT_MAX = 32;
-const LOCK_WAIT_MS_MAX = 120_000;
+const LOCK_WAIT_MS_MAX = 30_000;
 const NAME_LENGTH = 16;
 const TOOLS = ['package-lock.json', 'scripts/bundle/bundle.ts', 'scripts/bundle/forCheckout.ts'];
 
