@@ -84,6 +84,21 @@ test('the transaction of a producer that has died is enlisted, and times out', a
   expect(await world.wait(readAll(world.newClient(), set.topic))).toEqual(['first', 'last']);
 });
 
+test('rollovers in quick succession do not put off the enlistment', async () => {
+  const set = await setUp();
+  const producer = await world.wait(world.newClient().producer({ topic: set.topic }));
+  await world.wait(producer.deliver({ value: 'other' }));
+  await hold(set);
+  set.client.abort();
+  const untilMs = world.clock.monotonicMs() + 6 * ADOPTION_INTERVAL_MS;
+  while (world.clock.monotonicMs() < untilMs) {
+    // That fills a segment.
+    const records = Array.from({ length: 40 }, () => producer.deliver({ value: 'other' }));
+    await world.wait(Promise.all(records));
+  }
+  expect(world.metadata.transactions.byId.get(ID.transactionalId)?.open).not.toBeNull();
+});
+
 test.each([
   ['committed', ['first', 'held', 'last']],
   ['aborted', ['first', 'last']],

@@ -157,7 +157,11 @@ export class LateEnlistments {
 
   #watch(leader: SegmentLeader, producerId: number, permittedEpoch: number | null): void {
     const watches = this.#watches.getOrInsertComputed(producerId, () => new Map());
-    watches.set(leader, { permittedEpoch, stage: 'New' });
+    // Inherited records get no new grace, or a series of rollovers would put off their timeout.
+    const isInherited =
+      permittedEpoch === null ||
+      permittedEpoch === this.#unknownIn(leader, producerId)?.producerEpoch;
+    watches.set(leader, { permittedEpoch, stage: isInherited ? 'Due' : 'New' });
     this.#passLater();
   }
 
