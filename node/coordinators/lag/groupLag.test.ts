@@ -1,5 +1,5 @@
 /** How far groups are behind, on simulated clusters. */
-import { expect, test } from '@jest/globals';
+import { expect, jest, test } from '@jest/globals';
 import { isWalrusError } from '../../../base/errors.ts';
 import { ownStallMs } from '../../../base/cluster/groupStalls.ts';
 import { offset } from '../../../base/units.ts';
@@ -13,8 +13,7 @@ import type { Machine } from '../../sim/simCluster.ts';
 import { metadataLeader } from '../../sim/stage.ts';
 import { REPORT_INTERVAL_MS } from './lagReport.ts';
 import { FIRST_COMMIT_MS_MAX } from './unmovedEstimate.ts';
-
-/** Real time, for a busy machine: what is tested passes in virtual time. */
+import { UnreadRecords } from './unreadRecords.ts';
 
 const CONFIG = {
   metadataVoters: 3,
@@ -201,6 +200,38 @@ test('the metadata leader reports the groups that are furthest behind', async ()
     ['far', 'b', 0],
     ['there', 'a', 3],
   ]);
+});
+
+test('the report looks at an empty queue again only when it or its topic changes', async () => {
+  const world = await World.start({ nodeCount: 1 });
+  const [machine] = world.cluster.machines;
+  const lookups = jest.spyOn(UnreadRecords.prototype, 'after');
+  const report = async () => {
+    lookups.mockClear();
+    await world.cluster.run(REPORT_INTERVAL_MS);
+    const places = lookups.mock.calls.flatMap(([each]) => each);
+    const backlogs = world.report(machine!)?.queues?.map(({ topic, backlog }) => [topic, backlog]);
+    return [Object.fromEntries(backlogs ?? []), [...new Set(places.map(({ topic }) => topic))]];
+  };
+  const reset = (topic: string, at: number) => {
+    const starts = [{ partition: 0, offset: offset(at) }];
+    return world.wait(world.client().call(APIS.ResetQueue, { group: topic, topic, starts }));
+  };
+  for (const topic of ['a', 'b']) {
+    await world.create(topic);
+    await reset(topic, 0);
+  }
+  await report();
+  expect(await report()).toEqual([{ a: 0, b: 0 }, []]);
+  await world.write('a', 10); // fills a segment, so the open one is empty
+  await world.cluster.run(REPORT_INTERVAL_MS);
+  expect(await report()).toEqual([{ a: 10, b: 0 }, ['a']]);
+  await reset('a', 10);
+  await world.write('b', 1);
+  expect((await report())[0]).toEqual({ a: 0, b: 1 });
+  await reset('a', 0);
+  expect((await report())[0]).toEqual({ a: 10, b: 1 });
+  lookups.mockRestore();
 });
 
 test('a group counts as stalled only once it has lag', async () => {

@@ -11,7 +11,7 @@ import type { GroupLagReport, GroupTopicLag } from '../../metrics/metrics.ts';
 import { nextReadable } from '../../state/queries.ts';
 import type { GroupOffset, OffsetsByTopic } from '../../state/types.ts';
 import type { ServerContext } from '../../server/serverContext.ts';
-import { queueReportOf } from '../shares/queueReport.ts';
+import { QueueReport } from '../shares/queueReport.ts';
 import type { Unread } from '../../../protocol/peer/lag.ts';
 import type { DescribedMembers } from '../groups/describedMembers.ts';
 import { droppedBy, isGroupAbandoned, isLongUnmoved } from './abandonment.ts';
@@ -66,6 +66,7 @@ export interface LagReportOptions {
 export class LagReport {
   readonly #options: LagReportOptions;
   readonly #ends: PartitionEnds;
+  readonly #queues: QueueReport;
   #lags = new Map<string, GroupTotal>();
   readonly #changedGroups = new Set<string>();
   readonly #changedTopics = new Set<string>();
@@ -75,6 +76,7 @@ export class LagReport {
   constructor(options: LagReportOptions) {
     this.#options = options;
     this.#ends = new PartitionEnds(options.context);
+    this.#queues = new QueueReport(options);
   }
 
   /** null on every node but the metadata leader, and before its first report. */
@@ -115,6 +117,7 @@ export class LagReport {
   /** Drops the cache, which only the metadata leader keeps current. */
   #forget(): void {
     this.#ends.forget();
+    this.#queues.forget();
     this.#lags = new Map();
     this.#changedGroups.clear();
     this.#changedTopics.clear();
@@ -139,8 +142,9 @@ export class LagReport {
     await this.#findUnread(shown.flatMap(({ lags }) => [...lags.values()]));
     const rows = await Promise.all(shown.map((each) => this.#rowsOf(each)));
     const queueCount = router.metadata.shares.groups().length;
+    const queues = await this.#queues.refresh(groupsMax, topics);
     this.#latest = {
-      ...(queueCount > 0 && { queues: await queueReportOf(this.#options, groupsMax) }),
+      ...(queueCount > 0 && { queues }),
       groups: rows.flat(),
       leftOut: ranked.length - shown.length + Math.max(0, queueCount - groupsMax),
     };
