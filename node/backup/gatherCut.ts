@@ -87,7 +87,10 @@ async function shareOf(
   } catch (error) {
     if (!isWalrusError(error)) throw error;
     if (storeProblemOf(error) === undefined && options.controller.sessions.isAlive(nodeId))
-      options.logger.log('info', 'a node has missed a cut', { nodeId, why: error.message });
+      options.logger.log('info', 'a node has missed a cut', {
+        peerNodeId: nodeId,
+        why: error.message,
+      });
     return null;
   }
 }

@@ -205,7 +205,7 @@ export class TransportPeerRpc implements PeerRpc {
       if (!isWalrusError(error)) throw error;
       const { code } = error;
       this.#options.logger.log('warn', 'cannot decode a peer message', {
-        nodeId: from.nodeId,
+        peerNodeId: from.nodeId,
         code,
         why: error.message,
       });
@@ -295,7 +295,7 @@ export class TransportPeerRpc implements PeerRpc {
       if (!isWalrusError(error)) throw error;
       this.#options.logger.log('debug', 'a peer request failed', {
         api: api.name,
-        nodeId: from.nodeId,
+        peerNodeId: from.nodeId,
         why: messageOf(error),
       });
       this.#send(from.address, api, encodeRpcFailure(header.correlationId, error));

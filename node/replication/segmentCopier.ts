@@ -190,7 +190,7 @@ export class SegmentCopier {
       if (!isWalrusError(error) || (isRead && error.code !== 'CORRUPT_BATCH')) throw error;
       const details = {
         segmentId: segment.segmentId,
-        nodeId: place.nodeId,
+        peerNodeId: place.nodeId,
         from,
         code: error.code,
       };

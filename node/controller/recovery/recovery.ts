@@ -342,7 +342,7 @@ export class Recovery {
       if (isWalrusError(error, 'TIMED_OUT', 'OVERLOADED')) onSilent?.(nodeId);
       this.#options.logger.log('warn', 'a replica cannot take part in a recovery', {
         segmentId,
-        nodeId,
+        peerNodeId: nodeId,
         code: error.code,
       });
       return null;

@@ -125,7 +125,7 @@ export class RecoveryCopies {
       const { nodeId } = to;
       this.#options.logger.log('warn', 'copying to a replica failed', {
         segmentId,
-        nodeId,
+        peerNodeId: nodeId,
         why: error.message,
       });
     } finally {

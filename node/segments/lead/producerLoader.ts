@@ -202,7 +202,7 @@ export class ProducerLoader {
       const { code } = error;
       logger.log('info', 'a replica cannot provide its producer state', {
         segmentId,
-        nodeId,
+        peerNodeId: nodeId,
         code,
       });
       return code;
