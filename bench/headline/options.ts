@@ -108,9 +108,7 @@ export function parseHeadlineOptions(argv: readonly string[]): HeadlineOptions {
   });
   const number = (name: 'seconds' | 'rounds' | 'warm-up'): number =>
     parseAmount(name, values[name]);
-  if (values.step && values.results === undefined) throw new Error('--step needs --results');
-  if (values.step && values.capped)
-    throw new Error('--capped runs its sides by turns, not by --step');
+  if (values.step) checkStep(values);
   const unusual = ['only', 'setups', 'no-kafka', 'node-arg', 'profile', 'no-write'] as const;
   const mode =
     (['sizing', 'scaling', 'capped'] as const).find((name) => values[name]) ?? 'headline';
@@ -135,6 +133,11 @@ export function parseHeadlineOptions(argv: readonly string[]): HeadlineOptions {
     isStep: values.step,
     command: commandOf(values),
   };
+}
+
+function checkStep({ results, capped }: { results?: string; capped: boolean }): void {
+  if (results === undefined) throw new Error('--step needs --results');
+  if (capped) throw new Error('--capped runs its sides by turns, not by --step');
 }
 
 /** Reads a number of seconds or rounds. @throws {Error} */

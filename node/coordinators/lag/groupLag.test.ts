@@ -210,8 +210,9 @@ test('the report looks at an empty queue again only when it or its topic changes
     lookups.mockClear();
     await world.cluster.run(REPORT_INTERVAL_MS);
     const places = lookups.mock.calls.flatMap(([each]) => each);
-    const backlogs = world.report(machine!)?.queues?.map(({ topic, backlog }) => [topic, backlog]);
-    return [Object.fromEntries(backlogs ?? []), [...new Set(places.map(({ topic }) => topic))]];
+    const queues = world.report(machine!)?.queues ?? [];
+    const backlogs = Object.fromEntries(queues.map(({ topic, backlog }) => [topic, backlog]));
+    return [backlogs, [...new Set(places.map(({ topic }) => topic))]];
   };
   const reset = (topic: string, at: number) => {
     const starts = [{ partition: 0, offset: offset(at) }];
