@@ -139,8 +139,8 @@ test('saved results open unchanged, and only for the same measurement', () => {
   }
 });
 
-test('a warm-up lasts until two cycles bring no gain', () => {
-  const series = [[], [9, 9], [1, 5, 4, 4, 6], [1, 5, 4, 5, 5.1]];
+test('a warm-up lasts until four cycles bring no gain', () => {
+  const series = [[], [9, 9, 9, 9], [1, 5, 4, 4, 4, 6], [1, 5, 4, 4, 5, 5.1]];
   expect(series.map(hasLevelledOff)).toEqual([false, false, false, true]);
 });
 

@@ -1,7 +1,6 @@
 /** `walrus node`: runs one node in this process. */
 import process from 'node:process';
 import { isWalrusError } from '../../base/errors.ts';
-import { readAdminTokens } from '../../client/io/adminToken.ts';
 import {
   commandFlags,
   describeConfig,
@@ -42,7 +41,7 @@ export const node: CommandBody = {
     if (config === null) return EXIT.usage;
     if (command.shouldPrintConfig) {
       context.output.result(describeConfig(config), printConfig(config).trimEnd());
-      warnOfTokenFile(config.settings.adminTokenFile, context.output);
+      await warnOfTokenFile(config.settings.adminTokenFile, context.output);
       return undefined;
     }
     // Only a running node needs the other modules.
@@ -64,8 +63,9 @@ export async function nodeConfigOf(
 }
 
 /** It is only a warning, because settings can be checked on a machine that lacks the secrets. */
-function warnOfTokenFile(file: string, output: Output): void {
+async function warnOfTokenFile(file: string, output: Output): Promise<void> {
   if (file === '') return;
+  const { readAdminTokens } = await import('../../client/io/adminToken.ts');
   try {
     readAdminTokens(file);
   } catch (error) {

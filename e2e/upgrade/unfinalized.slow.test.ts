@@ -77,8 +77,11 @@ async function waitBesidePrevious(cluster: Cluster, previous: readonly string[])
     const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'walrus-unfinalized-'));
     extractRecorded(`cluster-${RECORDED_RELEASES.findLast(predatesOldestPeer)!}`, directory);
     const settings = ['--shutdown-timeout=5s', '--object-store', path.join(directory, 'bucket')];
-    const cluster = await Cluster.start({ nodesCount: 3, directory, command, settings });
+    const cluster = await Cluster.create({ nodesCount: 3, directory, command, settings });
     try {
+      // All addresses differ from the recorded ones, so node 1 needs those of the others too.
+      for (const node of cluster.nodes) cluster.startNode(node);
+      await cluster.waitUntilReady();
       await waitBesidePrevious(cluster, command);
     } finally {
       await cluster.remove();

@@ -131,7 +131,8 @@ test('no service touches the backend for a principal without ACLs', async () => 
 /** The second argument of a method is a name or a request. */
 async function isDenied(call: (...rest: unknown[]) => unknown): Promise<boolean> {
   const firsts = ['orders', REQUEST, { topics: ['orders'] }];
-  const pairs = firsts.flatMap((first) => ['PutUser', REQUEST].map((second) => [first, second]));
+  const seconds = ['PutUser', REQUEST, [NAME]];
+  const pairs = firsts.flatMap((first) => seconds.map((second) => [first, second]));
   for (const pair of pairs) {
     try {
       await call(...pair);

@@ -1,7 +1,7 @@
 /**
- * A bank, mostly on Kafka's protocol. Tellers make transfers in transactions, which also update or delete
- * accounts in a compacted topic. Clerks turn each debit into a receipt, exactly once. Auditors read
- * all of it meanwhile.
+ * A bank, mostly on Kafka's protocol. Tellers make transfers in transactions, which also update
+ * or delete accounts in a compacted topic. Clerks turn each debit into a receipt, exactly once.
+ * Auditors read all of it meanwhile.
  */
 import { between, chance, pick } from '../../../base/system/random.ts';
 import { KAFKA_APIS } from '../../../protocol/kafka/messages/index.ts';

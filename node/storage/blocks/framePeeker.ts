@@ -88,7 +88,7 @@ export class FramePeeker {
     return address - this.#start;
   }
 
-  /** Most readers continue where they ended, so the first frame of a walk is mostly the wanted one. */
+  /** Most readers continue where they ended, so a walk mostly wants only its first frame. */
   #sliceBytes(need: number): number {
     return this.#start < 0 ? need : SLICE_BYTES;
   }

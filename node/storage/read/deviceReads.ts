@@ -99,7 +99,7 @@ export class DeviceReads implements ReadGuard {
     this.#expected = [];
   }
 
-  /** If the present walk needs a load, that covers these ranges too, so it starts over only once. */
+  /** A load for the present walk covers these ranges too, so that it starts over only once. */
   expect(ranges: readonly ByteRange[]): void {
     this.#expected = ranges;
   }
