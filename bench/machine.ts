@@ -62,10 +62,12 @@ const RUNTIME_THREAD = /Compiler|^GC Thread|^G1 |^VM |V8Worker/;
  */
 export async function withSlowThreads<Result>(
   pids: readonly number[],
+  which: 'all' | 'main',
   work: () => Promise<Result>,
 ): Promise<Result> {
   using groups = new DisposableStack();
-  for (const folder of pids.flatMap((pid) => fs.globSync(`/proc/${pid}/task/*`))) {
+  const patterns = pids.map((pid) => `/proc/${pid}/task/${which === 'all' ? '*' : pid}`);
+  for (const folder of fs.globSync(patterns)) {
     try {
       if (!RUNTIME_THREAD.test(fs.readFileSync(`${folder}/comm`, 'utf8')))
         limitThread(path.basename(folder), groups);

@@ -168,7 +168,7 @@ export class SideRun {
     await this.#round(row, LEAD_IN_SECONDS);
     const { pids } = this.#side;
     const rounds = (): Promise<Figures> => this.#profiled(row, pids, () => this.#rounds(row));
-    if (row.isCapped === true) return await withSlowThreads(pids, rounds);
+    if (row.cappedThreads) return await withSlowThreads(pids, row.cappedThreads, rounds);
     return await (row.isOfOneNode === true ? withOwnCore(pids.at(-1) ?? 0, rounds) : rounds());
   }
 

@@ -118,7 +118,7 @@ export function parseHeadlineOptions(argv: readonly string[]): HeadlineOptions {
     setups: setups.split(',').map(parseSetup),
     rows:
       only === undefined
-        ? ROWS.filter((row) => row.isOfOneNode !== true && row.isCapped !== true)
+        ? ROWS.filter((row) => row.isOfOneNode !== true && row.cappedThreads === undefined)
         : rowsNamed(only.split(',')),
     hasKafka: values['no-kafka'] === undefined && mode !== 'sizing',
     sides: values.side.map((side) => path.resolve(side)),

@@ -27,7 +27,7 @@ export interface Row {
    */
   readonly isOfOneNode?: boolean;
   /** Each thread of the servers has an eighth of a core. */
-  readonly isCapped?: boolean;
+  readonly cappedThreads?: 'all' | 'main';
 }
 
 /** One row on one side. */
@@ -116,7 +116,13 @@ export const ROWS: readonly Row[] = [
     ...rowOf('write', 100, 'write, 100 partitions, an eighth of a core for each thread'),
     name: 'capped-100',
     isNew: true,
-    isCapped: true,
+    cappedThreads: 'all',
+  },
+  {
+    ...rowOf('write', 100, 'the same for each event loop alone, which does not limit Kafka'),
+    name: 'loops-100',
+    isNew: true,
+    cappedThreads: 'main',
   },
   {
     ...ofOneNode('fixed', 'write, one node of a loaded cluster, batches of 30 records'),

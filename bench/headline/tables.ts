@@ -75,7 +75,7 @@ export function scalingTable(sides: Sides): string {
 /** What each side carries if its busiest thread is the limit, and what a lone request costs. */
 export function cappedTable(sides: Sides): string {
   const cell = (figure: number | undefined): string =>
-    figure === undefined ? 'failed' : fullNumber(figure);
+    figure === undefined ? '-' : fullNumber(figure);
   const medianOf = (figures?: Figures): number | undefined =>
     figures && spreadOf(figures.values).median;
   return table(
