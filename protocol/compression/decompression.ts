@@ -10,6 +10,9 @@ const USUAL_RATIO = 4;
 const FIRST_BYTES_MIN = 256;
 /** From this length on, the engine's own copy is faster than a loop. */
 const LONG_COPY_BYTES = 32;
+/** `copyWords` moves this much at a time, so it may run over the end by less. */
+export const STEP_BYTES = 16;
+export const WORD_BYTES = 4;
 
 export class Decompression {
   /** The next byte of the input. */
@@ -97,6 +100,18 @@ export class Decompression {
     this.#output = grown;
     return grown;
   }
+}
+
+/** Copies `STEP_BYTES`. Within one buffer, the target begins at least a word behind the source. */
+export function copyWords(source: DataView, from: number, target: DataView, to: number): void {
+  target.setInt32(to, source.getInt32(from, true), true);
+  target.setInt32(to + 4, source.getInt32(from + 4, true), true);
+  target.setInt32(to + 8, source.getInt32(from + 8, true), true);
+  target.setInt32(to + 12, source.getInt32(from + 12, true), true);
+}
+
+export function viewOf({ buffer, byteOffset, length }: Uint8Array): DataView {
+  return new DataView(buffer, byteOffset, length);
 }
 
 /** The error for data that would be larger than it may be. */

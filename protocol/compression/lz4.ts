@@ -20,7 +20,7 @@
  *
  * @see lz4/lz4, "LZ4 Frame Format Description", "LZ4 Block Format Description"
  */
-import { Decompression } from './decompression.ts';
+import { Decompression, STEP_BYTES, WORD_BYTES, copyWords, viewOf } from './decompression.ts';
 
 const MAGIC = 0x184d2204;
 const VERSION = 1;
@@ -36,9 +36,6 @@ const PLAIN_BLOCK = 2 ** 31;
 /** A length of four bits that continues. */
 const LONG = 15;
 const COPY_BYTES_MIN = 4;
-/** `copyWords` moves this much at a time, so it may run over the end by less. */
-const STEP_BYTES = 16;
-const WORD_BYTES = 4;
 /** More than a sequence reads or writes if each of its lengths has at most one further byte. */
 const SHORT_SEQUENCE_BYTES = 600;
 
@@ -113,17 +110,6 @@ function readUsual(data: Decompression, input: DataView, output: DataView, end: 
   }
   data.at = at;
   data.length = length;
-}
-
-function copyWords(source: DataView, from: number, target: DataView, to: number): void {
-  target.setInt32(to, source.getInt32(from, true), true);
-  target.setInt32(to + 4, source.getInt32(from + 4, true), true);
-  target.setInt32(to + 8, source.getInt32(from + 8, true), true);
-  target.setInt32(to + 12, source.getInt32(from + 12, true), true);
-}
-
-function viewOf({ buffer, byteOffset, length }: Uint8Array): DataView {
-  return new DataView(buffer, byteOffset, length);
 }
 
 function readLength(data: Decompression, first: number): number {

@@ -16,13 +16,15 @@
  * @see google/snappy, "Snappy compressed format description"
  */
 import { readUint32, writeInt32 } from '../bigEndian.ts';
-import { Decompression } from './decompression.ts';
+import { Decompression, STEP_BYTES, WORD_BYTES, copyWords, viewOf } from './decompression.ts';
 
 const STREAM_MAGIC = [0x82, 0x53, 0x4e, 0x41, 0x50, 0x50, 0x59, 0x00] as const;
 const STREAM_HEADER_BYTES = 16;
 const BLOCK_LENGTH_BYTES = 4;
 /** Longer literals have their length in 1 to 4 bytes behind the tag. */
 const SHORT_LITERAL_BYTES_MAX = 60;
+/** More than `readUsual` reads or writes for one element. */
+const SHORT_ELEMENT_BYTES = 96;
 
 /** The block size of snappy-java. */
 const BLOCK_BYTES = 32 * 1024;
@@ -67,9 +69,47 @@ export function decompressSnappy(
 function readBlock(data: Decompression, end: number): void {
   data.floor = data.length;
   const contentEnd = data.length + readVarint(data);
-  while (data.at < end) readElement(data);
+  const input = viewOf(data.input);
+  let output = viewOf(data.output);
+  while (data.at < end) {
+    if (output.byteLength !== data.output.length) output = viewOf(data.output);
+    readUsual(data, input, output, end);
+    readElement(data);
+  }
   if (data.at > end) data.fail('a block reaches into the next one');
   if (data.length !== contentEnd) data.fail('a block does not have its declared length');
+}
+
+/**
+ * Decodes short elements that are far from the ends of input and output, a word at a time. It
+ * stops before any other, which `readElement` then decodes or rejects.
+ */
+function readUsual(data: Decompression, input: DataView, output: DataView, end: number): void {
+  const { floor } = data;
+  const atMax = end - SHORT_ELEMENT_BYTES;
+  const lengthMax = output.byteLength - SHORT_ELEMENT_BYTES;
+  let { at, length } = data;
+  while (at < atMax && length < lengthMax) {
+    const tag = input.getUint8(at);
+    const kind = tag & 3;
+    const high = tag >>> 2;
+    const count = kind === 1 ? 4 + (high & 7) : 1 + high;
+    if (kind === 0) {
+      if (count > SHORT_LITERAL_BYTES_MAX) break;
+      for (let i = 0; i < count; i += STEP_BYTES) copyWords(input, at + 1 + i, output, length + i);
+      at += 1 + count;
+    } else {
+      const next = input.getUint16(at + 1, true);
+      const distance = kind === 1 ? ((tag & 0xe0) << 3) | (next & 0xff) : next;
+      const from = length - distance;
+      if (kind === 3 || distance < WORD_BYTES || from < floor) break;
+      for (let i = 0; i < count; i += STEP_BYTES) copyWords(output, from + i, output, length + i);
+      at += 1 + kind;
+    }
+    length += count;
+  }
+  data.at = at;
+  data.length = length;
 }
 
 function readVarint(data: Decompression): number {
