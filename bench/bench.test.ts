@@ -11,6 +11,8 @@ const context: BenchContext = {
   directory: '',
   seconds: 1,
   rounds: 3,
+  sides: [],
+  hasKafka: true,
   quietly: (_item, _side, leg) => leg(),
   say: () => undefined,
   note: () => undefined,
@@ -158,5 +160,7 @@ test('parses options, and reports invalid ones', () => {
     seconds: 3,
   });
   expect(parseOptions(['--seconds', '0'])).toContain('--seconds must be a number in 0.1..600');
+  expect(parseOptions(['--only', 'bullmq', '--no-kafka'])).toContain('need --only backlog or');
+  expect(parseOptions(['--only', 'backlog', '--side', '/old'])).toMatchObject({ sides: ['/old'] });
   expect(parseOptions(['--what'])).toContain('--what');
 });

@@ -9,9 +9,9 @@ import path from 'node:path';
 import process from 'node:process';
 import { pathToFileURL } from 'node:url';
 import { parseArgs } from 'node:util';
-import { messageOf } from '../base/errors.ts';
 import type * as Library from '../client/index.ts';
 import { ROOT, startWalrus } from './headline/sides.ts';
+import { parseOrExplain } from './options.ts';
 import { percentile } from './stats.ts';
 
 const USAGE = `npm run bench -- --lone [options]: the latency of single operations, on three nodes
@@ -139,16 +139,8 @@ async function start(
 }
 
 export async function runLone(args: readonly string[], machine: string): Promise<void> {
-  let options: Options;
-  try {
-    options = parseOptions(args);
-  } catch (error) {
-    const isHelp = args.includes('--help');
-    if (isHelp) process.stdout.write(USAGE);
-    else process.stderr.write(`${messageOf(error)}\n${USAGE}`);
-    process.exitCode = isHelp ? 0 : 2;
-    return;
-  }
+  const options = parseOrExplain(args, parseOptions, USAGE);
+  if (options === null) return;
   using directory = fs.mkdtempDisposableSync(path.join(os.tmpdir(), 'walrus-bench-'));
   await using stack = new AsyncDisposableStack();
   const sides: Contender[] = [];

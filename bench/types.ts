@@ -21,6 +21,9 @@ export interface BenchContext {
   /** About how long one leg lasts. */
   readonly seconds: number;
   readonly rounds: number;
+  /** Other checkouts, for the items that compare them. */
+  readonly sides: readonly string[];
+  readonly hasKafka: boolean;
   /** Runs a leg once the machine is quiet, and again if the host disturbs it (quiet.ts). */
   quietly<Result>(item: string, side: string, leg: () => Promise<Result>): Promise<Result>;
   /** Tells whoever waits what is going on. */

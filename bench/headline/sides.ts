@@ -39,6 +39,15 @@ export function versionOf(root: string): string {
 }
 
 /** @param other - Another checkout than this one. */
+export function productOf(other: string | null): string {
+  return other === null ? 'Walrus' : `Walrus ${versionOf(other)}`;
+}
+
+/** What runs a node of that checkout, as arguments of Node.js. */
+export function nodeCommandOf(other: string | null): string[] {
+  return [path.join(other ?? ROOT, 'cli/walrus.mjs'), 'node'];
+}
+
 export async function startWalrus(
   directory: string,
   other: string | null,
@@ -64,12 +73,12 @@ export async function startWalrus(
   const cluster = await Cluster.start({
     directory,
     nodesCount: setup.nodeCount,
-    command: [...flags, path.join(root, 'cli/walrus.mjs'), 'node'],
+    command: [...flags, ...nodeCommandOf(other)],
     settings: args,
   });
   const profileName = sideName(path.basename(root), setup).replaceAll(/\W+/g, '-');
   return {
-    name: sideName(other === null ? 'Walrus' : `Walrus ${versionOf(other)}`, setup),
+    name: sideName(productOf(other), setup),
     directory,
     addresses: cluster.addresses,
     caFile: setup.hasTls ? caFile : null,

@@ -9,6 +9,7 @@ import path from 'node:path';
 import process from 'node:process';
 import { parseArgs } from 'node:util';
 import { messageOf } from '../../base/errors.ts';
+import { parseOrExplain } from '../options.ts';
 import { spreadOf } from '../stats.ts';
 import { selectRows } from './feature.ts';
 import type { Feature, Fixture, Way } from './feature.ts';
@@ -142,16 +143,8 @@ function parseOptions(args: readonly string[]): Options {
 
 /** @param machine - Describes the conditions, for the line below the table. */
 export async function runInterfaces(args: readonly string[], machine: string): Promise<void> {
-  let options: Options;
-  try {
-    options = parseOptions(args);
-  } catch (error) {
-    const isHelp = args.includes('--help');
-    if (isHelp) process.stdout.write(USAGE);
-    else process.stderr.write(`${messageOf(error)}\n${USAGE}`);
-    process.exitCode = isHelp ? 0 : 2;
-    return;
-  }
+  const options = parseOrExplain(args, parseOptions, USAGE);
+  if (options === null) return;
   using directory = fs.mkdtempDisposableSync(path.join(os.tmpdir(), 'walrus-bench-'));
   const rig = await Rig.start(directory.path, options.hasTls);
   const results: Result[] = [];

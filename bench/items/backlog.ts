@@ -6,15 +6,15 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { MIB } from '../../base/units.ts';
 import { batchOf } from '../../e2e/kafka/batches.ts';
 import { Wire } from '../../e2e/kafka/wire.ts';
-import { Cluster } from '../../e2e/launcher/cluster.ts';
 import { nextOffsetOf, validateBatchHeader, walkBatches } from '../../protocol/recordBatch.ts';
-import { startBrokers } from '../kafkaBrokers.ts';
-import { KAFKA_NAME } from '../kafkaDriver.ts';
+import { startKafka, startWalrus, type Side } from '../headline/sides.ts';
 import { dropFromCache } from '../machine.ts';
 import { readBytes, threadMs } from '../processes.ts';
 import type { BenchContext, Figure, Measurement } from '../types.ts';
 
 const NODE_COUNT = 3;
+const SETUP = { nodeCount: NODE_COUNT, hasTls: false };
+const DEFAULTS = { profileDir: null, nodeArgs: [] };
 const TOPIC = 'backlog';
 const PARTITION_COUNT = 16;
 /** 1.5 GB, in batches of the size that Kafka's producer fills by default. */
@@ -27,27 +27,9 @@ const SETTLE_MS = 11_000;
 const LEADER_POLL_MS = 500;
 const LEADER_POLLS_MAX = 120;
 
-interface Side {
-  readonly addresses: readonly string[];
-  readonly pids: readonly number[];
-  remove(): Promise<void>;
-}
-
 /** The partitions of each leader, by its address. */
 type Leaders = ReadonlyMap<string, readonly number[]>;
 type Add = (label: string, unit: string, value: number) => void;
-
-async function startWalrus(directory: string): Promise<Side> {
-  const cluster = await Cluster.start({ nodesCount: NODE_COUNT, directory });
-  const pids = cluster.nodes.map(({ pid }) => pid ?? 0);
-  return { addresses: cluster.addresses, pids, remove: () => cluster.remove() };
-}
-
-async function startKafka(directory: string): Promise<Side> {
-  const { cluster, remove } = await startBrokers(directory, NODE_COUNT);
-  const pids = cluster.brokers.map((broker) => broker.process.pid ?? 0);
-  return { addresses: cluster.addresses, pids, remove };
-}
 
 async function createTopic(wire: Wire, address: string): Promise<Leaders> {
   const topic = { name: TOPIC, numPartitions: PARTITION_COUNT, replicationFactor: NODE_COUNT };
@@ -130,19 +112,23 @@ async function timeReplay(wire: Wire, { pids }: Side, leaders: Leaders, add: Add
   add('read from files', '%', (100 * (allRead() - before.readBytes)) / bytes);
 }
 
-async function measureSide(side: Side, directory: string, rounds: number, add: Add): Promise<void> {
-  using wire = new Wire();
-  const leaders = await createTopic(wire, side.addresses[0] ?? '');
+/** Stores the backlog. @returns its leaders */
+async function prepare(wire: Wire, { addresses, directory }: Side): Promise<Leaders> {
+  const leaders = await createTopic(wire, addresses[0] ?? '');
   await delay(LEADER_POLL_MS); // for the leaders to learn of it
   await Promise.all(Array.from(leaders, (leader) => fill(wire, ...leader)));
   execFileSync('sync', ['--file-system', directory]);
-  for (let round = 0; round < rounds; round += 1) {
-    dropFromCache(directory, ['**/storage/arena-*', `**/${TOPIC}-*/*.log`]);
-    for (const source of ['from the device', 'cached']) {
-      await delay(SETTLE_MS);
-      await timeReplay(wire, side, leaders, (what, ...rest) => add(`${source}, ${what}`, ...rest));
-    }
-  }
+  return leaders;
+}
+
+async function startSides(context: BenchContext, stack: AsyncDisposableStack): Promise<Side[]> {
+  const newDirectory = (): string => fs.mkdtempSync(path.join(context.directory, 'backlog-'));
+  const sides: Side[] = [];
+  const keep = (side: Side): number => sides.push(stack.adopt(side, (each) => each.end()));
+  for (const other of [null, ...context.sides])
+    keep(await startWalrus(newDirectory(), other, SETUP, DEFAULTS));
+  if (context.hasKafka) keep(await startKafka(newDirectory(), SETUP));
+  return sides;
 }
 
 export const BACKLOG: Measurement = {
@@ -151,21 +137,24 @@ export const BACKLOG: Measurement = {
   title: 'reading 1.5 GB of old records once, from the device and cached, beside Kafka',
   async measure(context: BenchContext): Promise<Figure[]> {
     const figures = new Map<string, Figure>();
-    for (const [name, start] of [
-      ['Walrus', startWalrus],
-      [KAFKA_NAME, startKafka],
-    ] as const) {
-      const directory = fs.mkdtempSync(path.join(context.directory, 'backlog-'));
-      const side = await start(directory);
-      try {
-        await measureSide(side, directory, context.rounds, (what, unit, value) => {
-          const label = `${name}, ${what}`;
-          context.say(`${label}: ${value.toFixed(0)} ${unit}`);
-          const values = [...(figures.get(label)?.values ?? []), value];
-          figures.set(label, { label, unit, values });
-        });
-      } finally {
-        await side.remove();
+    const add: Add = (label, unit, value) => {
+      context.say(`${label}: ${value.toFixed(0)} ${unit}`);
+      figures.set(label, { label, unit, values: [...(figures.get(label)?.values ?? []), value] });
+    };
+    await using stack = new AsyncDisposableStack();
+    const wire = stack.use(new Wire());
+    const backlogs = new Map<Side, Leaders>();
+    for (const side of await startSides(context, stack))
+      backlogs.set(side, await prepare(wire, side));
+    // The sides take turns, so that a change in the machine's speed affects all alike.
+    for (let round = 0; round < context.rounds; round += 1) {
+      dropFromCache(context.directory, ['**/storage/arena-*', `**/${TOPIC}-*/*.log`]);
+      for (const source of ['from the device', 'cached']) {
+        await delay(SETTLE_MS);
+        for (const [side, leaders] of backlogs) {
+          const addOwn: Add = (what, ...rest) => add(`${side.name}, ${source}, ${what}`, ...rest);
+          await timeReplay(wire, side, leaders, addOwn);
+        }
       }
     }
     return [...figures.values()];

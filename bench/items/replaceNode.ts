@@ -137,7 +137,10 @@ export const REPLACE_NODE: Measurement = {
       context.say(`${label}: ${value.toFixed(1)} ${unit}`);
       figures.push({ label, unit, values: [value] });
     };
-    for (const start of [startWalrus, startKafka]) {
+    const starts = [null, ...context.sides].map(
+      (other) => (directory: string) => startWalrus(directory, other),
+    );
+    for (const start of context.hasKafka ? [...starts, startKafka] : starts) {
       const side = await start(fs.mkdtempSync(path.join(context.directory, 'replace-')));
       try {
         await measureSide(side, (what, unit, value) => add(`${side.name}, ${what}`, unit, value));

@@ -3,6 +3,7 @@ import fs from 'node:fs';
 import path from 'node:path';
 import { Cluster } from '../../e2e/launcher/cluster.ts';
 import { placeOnLoopback } from '../../e2e/launcher/kafkaCluster.ts';
+import { nodeCommandOf, productOf } from '../headline/sides.ts';
 import { startBrokers } from '../kafkaBrokers.ts';
 import { KAFKA_NAME } from '../kafkaDriver.ts';
 
@@ -26,11 +27,17 @@ export interface Side {
   end(): Promise<void>;
 }
 
-export async function startWalrus(directory: string): Promise<Side> {
-  const cluster = await Cluster.start({ directory, nodesCount: NODE_COUNT, spareCount: 1 });
+export async function startWalrus(directory: string, other: string | null): Promise<Side> {
+  const command = nodeCommandOf(other);
+  const cluster = await Cluster.start({
+    directory,
+    nodesCount: NODE_COUNT,
+    spareCount: 1,
+    command,
+  });
   const [third] = cluster.nodes.slice(-1);
   return {
-    name: 'Walrus',
+    name: productOf(other),
     addresses: cluster.addresses.slice(0, NODE_COUNT - 1),
     dataDirectory: path.join(directory, `node-${NODE_COUNT + 1}`),
     async add() {
