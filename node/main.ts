@@ -27,6 +27,7 @@ import { memoryLimitBytes } from './io/process/containerMemory.ts';
 import { ClientPorts } from './io/net/clientPorts.ts';
 import { realClientServer } from './io/net/realClientServer.ts';
 import { CompactorThread } from './io/threads/compactorThread.ts';
+import { InspectorThread } from './io/threads/inspectorThread.ts';
 import { RecompressorThread } from './io/threads/recompressorThread.ts';
 import { ConsoleLogger } from './io/logs/consoleLogger.ts';
 import { openHttpPort } from './io/http/nodeHttpPort.ts';
@@ -133,6 +134,7 @@ class NodeProcess implements RunningNode, AdminNode {
   readonly #compactor: CompactorThread;
   readonly #stores: RealStores;
   readonly #recompressor: RecompressorThread;
+  readonly #inspector: InspectorThread;
   readonly #schemas: SchemaRegistry;
   #peerAddress = '';
   #node: WalrusNode | null = null;
@@ -194,6 +196,7 @@ class NodeProcess implements RunningNode, AdminNode {
     });
     stops.defer('closing the peer port', () => this.#transport.stop());
     this.#recompressor = stops.add('ending recompression', new RecompressorThread(logger));
+    this.#inspector = stops.add('ending the checks of batches', new InspectorThread(logger));
     this.#compactor = stops.add('ending compaction', new CompactorThread(clock));
     this.#stores = stops.add('closing the object stores', new RealStores(settings, clock));
     const schemas = new SchemaRegistry(settings, clock, logger);
@@ -371,6 +374,7 @@ class NodeProcess implements RunningNode, AdminNode {
       metrics: this.#metrics,
       buffers: this.#buffers,
       recompressor: this.#recompressor,
+      inspector: settings.ioThreads > 0 ? this.#inspector : undefined,
       audit: this.#audit,
       verifyToken: this.#verifyToken,
       schemas: this.#schemas,

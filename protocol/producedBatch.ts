@@ -3,7 +3,7 @@
  * would read it differently. Everything that Kafka's producers send is accepted. The header and the
  * CRC are checked before (`validateBatch`).
  */
-import { WalrusError } from '../base/errors.ts';
+import { WalrusError, isWalrusError } from '../base/errors.ts';
 import { MIB } from '../base/units.ts';
 import {
   BATCH_ATTRIBUTE,
@@ -30,6 +30,8 @@ export interface Demands {
   readonly maxBytes?: number | undefined;
   /** The producer whose transactional id the request has named. */
   readonly transactionalProducerId?: number | undefined;
+  /** What `inspectRecords` has returned for the batch. Its records are then not read again. */
+  readonly facts?: RecordFacts | null | undefined;
 }
 
 /** What a topic's rules need to know about the records of a batch. */
@@ -37,6 +39,19 @@ export interface RecordFacts {
   /** Of a record's key, value and headers. */
   readonly largestBytes: number;
   readonly lacksKey: boolean;
+  /** -1 if the records have no time. */
+  readonly latestMs: number;
+}
+
+export interface InspectorCall {
+  /** One batch with a valid header, in memory of its own. */
+  readonly batch: Uint8Array;
+  readonly maxBytes: number;
+}
+
+/** Runs `inspectRecords` on another thread, or returns null at once if that is not ready. */
+export interface Inspector {
+  inspect(call: InspectorCall): Promise<RecordFacts | null>;
 }
 
 /** The error for a record without a key. */
@@ -75,32 +90,41 @@ export function checkProducedBatch(
       `Cannot append a transactional batch: ${why}`,
     );
   }
-  const { latestMs, largestBytes, lacksKey } = checkRecords(
-    new CheckedRecords(bytes, at, undefined, { maxBytes: demands.maxBytes, scratch: SCRATCH }),
-  );
+  const facts = demands.facts ?? checkRecords(bytes, at, demands.maxBytes);
+  const { latestMs } = facts;
   const isLogTime = (attributesOf(bytes, at) & BATCH_ATTRIBUTE.LOG_APPEND_TIME) !== 0;
   if (!isLogTime && latestMs !== maxTimestampOf(bytes, at)) setMaxTimestamp(bytes, at, latestMs);
-  return { largestBytes, lacksKey };
+  return facts;
+}
+
+/** Does the costly part of `checkProducedBatch`. @returns null for records that it rejects. */
+export function inspectRecords({ batch, maxBytes }: InspectorCall): RecordFacts | null {
+  try {
+    return checkRecords(batch, 0, maxBytes);
+  } catch (error) {
+    if (!isWalrusError(error)) throw error;
+    return null;
+  }
 }
 
 /** An iterator with what the check has found so far. */
 class CheckedRecords extends RecordIterator {
   checkedCount = 0;
-  /** -1 if the records have no time. */
   latestMs = -1;
   largestBytes = 0;
   lacksKey = false;
 }
 
-function checkRecords(records: CheckedRecords): CheckedRecords {
+function checkRecords(bytes: Uint8Array, at: number, maxBytes: number | undefined): RecordFacts {
+  const records = new CheckedRecords(bytes, at, undefined, { maxBytes, scratch: SCRATCH });
   while (records.next()) {
     checkRecord(records);
     RecordIterator.visitUsual(records, checkRecord);
   }
-  const { latestMs, bytesLeft, count } = records;
+  const { latestMs, largestBytes, lacksKey, bytesLeft, count } = records;
   if (latestMs >= TIMESTAMP_MS_END) fail('has a record with a timestamp beyond 2^52 ms');
   if (bytesLeft > 0) fail(`has ${bytesLeft} bytes behind its ${count} records`);
-  return records;
+  return { largestBytes, lacksKey, latestMs };
 }
 
 function checkRecord(records: CheckedRecords): void {

@@ -6,6 +6,7 @@ import type { Clock } from '../../base/system/clock.ts';
 import type { Logger } from '../../base/system/log.ts';
 import type { ScratchFile } from '../../base/system/scratchFile.ts';
 import type { Recompressor } from '../../protocol/compression/recompress.ts';
+import type { Inspector } from '../../protocol/producedBatch.ts';
 import type { ProcessMemory } from '../config/memoryLimit.ts';
 import type { Metrics } from '../metrics/metrics.ts';
 import type { TrafficMeter } from '../metrics/trafficMeter.ts';
@@ -61,6 +62,8 @@ export interface ServerOptions {
   readonly limits: ServerLimits;
   /** Without one, as in the simulator, batches are recompressed in a later turn. */
   readonly recompressor?: Recompressor;
+  /** Without one, the event loop reads the records of compressed batches. */
+  readonly inspector?: Inspector | undefined;
   /** Without one, the schema registry is off. */
   readonly schemaEngine?: SchemaEngine | undefined;
   readonly softwareVersion: string;

@@ -16,6 +16,7 @@ import type { SecurityOptions } from '../security/security.ts';
 import type { ServerLimits } from '../server/serverContext.ts';
 import { connectFrames } from './connectFrames.ts';
 import type { Machine, SimCluster } from './simCluster.ts';
+import { simInspector } from './simInspector.ts';
 import { SimScratchFile } from './simScratchFile.ts';
 import { SimStreams } from './simStreams.ts';
 import { SimSchemaEngine } from '../testing/schemaEngine.ts';
@@ -54,6 +55,7 @@ export class SimClients {
         metrics: NO_METRICS,
         buffers: new BufferPool({ maxFreeBytes: 8 * MIB, spoils: true }),
         scratch: new SimScratchFile(machine.clock),
+        inspector: simInspector(machine.clock),
         schemaEngine: new SimSchemaEngine(machine.clock),
         softwareVersion: 'sim',
         limits: { ...SIM_LIMITS, ...limits },

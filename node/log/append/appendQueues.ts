@@ -7,7 +7,9 @@ import type { MetadataChange } from '../../state/change.ts';
 import type { ServerContext } from '../../server/serverContext.ts';
 import { topicNotFound } from '../router.ts';
 import type { PartitionName, Router } from '../router.ts';
+import type { HeldBatches } from './heldBatches.ts';
 import { IncomingRuns } from './incomingRuns.ts';
+import { Inspection } from './inspection.ts';
 import { PartitionQueue } from './partitionQueue.ts';
 import type { QueueServices } from './partitionQueue.ts';
 import { QueuedBatch } from './queuedBatch.ts';
@@ -35,10 +37,12 @@ const TICKED_COUNT_MAX = 256;
 const REPORT_INTERVAL_MS = 2000;
 
 export class AppendQueues {
-  /** The stage that clients' batches pass before `append`. */
+  /** The stages that clients' batches pass before `append`, in this order. */
+  readonly inspection: Inspection;
   readonly recompression: Recompression;
   /** When Kafka's clients were last sent away (U4). What they had sent by then is rejected. */
   releasedMs = -Infinity;
+  readonly #stages: readonly HeldBatches[];
   readonly #services: QueueServices;
   /** By topic and partition, until the topic is deleted. */
   readonly #topics = new Map<string, Map<number, PartitionQueue>>();
@@ -50,7 +54,9 @@ export class AppendQueues {
   #isStopped = false;
 
   constructor(context: Context, router: Router) {
+    this.inspection = new Inspection(context);
     this.recompression = new Recompression(context);
+    this.#stages = [this.inspection.held, this.recompression.held];
     const nextRun = (): number => (this.#runCount += 1);
     this.#services = { context, router, nextRun };
     new IncomingRuns(context);
@@ -63,7 +69,7 @@ export class AppendQueues {
   }
 
   get isIdle(): boolean {
-    return this.recompression.isIdle && [...this.#busy].every((queue) => queue.isIdle);
+    return [...this.#stages, ...this.#busy].every(({ isIdle }) => isIdle);
   }
 
   /** Appends a batch behind all that this node has received for the partition. */
@@ -92,6 +98,7 @@ export class AppendQueues {
   /** Fails the batches of Kafka clients that no leader has yet. */
   release(): void {
     this.releasedMs = this.#services.context.clock.monotonicMs();
+    for (const stage of this.#stages) stage.release();
     for (const queue of [...this.#busy]) queue.release(this.releasedMs);
   }
 
@@ -101,7 +108,7 @@ export class AppendQueues {
     this.#timer?.cancel();
     this.#reportTimer?.cancel();
     const error = new WalrusError('SHUTTING_DOWN', 'This node is stopping');
-    this.recompression.stop(error);
+    for (const stage of this.#stages) stage.stop(error);
     for (const queue of this.#busy) queue.stop(error);
   }
 

@@ -7,6 +7,7 @@ import { offset } from '../../../base/units.ts';
 import type { ProduceRequest, ProduceResponse } from '../../../protocol/client/produce.ts';
 import type { StoredBatch } from '../../../protocol/peer/forwarding.ts';
 import { withoutInvalid } from '../../../protocol/invalidRecords.ts';
+import type { Demands } from '../../../protocol/producedBatch.ts';
 import { BATCH_HEADER_BYTES, producerIdOf, splitBatches } from '../../../protocol/recordBatch.ts';
 import type { RequestedAcks } from './ackPolicy.ts';
 import type { AppendQueues } from './appendQueues.ts';
@@ -56,7 +57,7 @@ export class Appender {
   /**
    * Serves a request. Batches are stored in the order of the calls, as long as the partition is
    * known here.
-   * @param transactionalProducerId - As for `admitBatches`.
+   * @param transactionalProducerId - The producer whose transactional batches the client may send.
    * @throws {WalrusError} through the promise.
    */
   produce(request: ProduceCall, transactionalProducerId?: number): Promise<Produced> {
@@ -77,7 +78,7 @@ export class Appender {
       done(result);
     };
     if (this.#router.knowsPartition(request)) {
-      this.#admit(request, transactionalProducerId, finish);
+      this.#inspect(request, transactionalProducerId, finish);
       return;
     }
     // The request's buffer is only valid in this turn.
@@ -87,28 +88,39 @@ export class Appender {
         () => {
           if (held.isKafka === true && startMs <= this.#queues.releasedMs)
             finish(releasedError(held));
-          else this.#admit(held, transactionalProducerId, finish);
+          else this.#inspect(held, transactionalProducerId, finish);
         },
         (error: unknown) => finish(asWalrusError(error)),
       )
       .catch((bug: unknown) => this.#context.onBug(bug));
   }
 
-  #admit(
+  #inspect(
     request: ProduceCall,
     transactionalProducerId: number | undefined,
     done: OnProduced,
   ): void {
+    this.#queues.inspection.inspect(request, (inspected) => {
+      if (inspected instanceof WalrusError) done(inspected);
+      else {
+        const { batches, facts } = inspected;
+        const held = batches === request.batches ? request : { ...request, batches };
+        this.#admit(held, { transactionalProducerId, facts }, done);
+      }
+    });
+  }
+
+  #admit(request: ProduceCall, demands: Omit<Demands, 'maxBytes'>, done: OnProduced): void {
     let admitted: Uint8Array[];
     try {
-      admitted = admitBatches(this.#context, request, request.batches, transactionalProducerId);
+      admitted = admitBatches(this.#context, request, request.batches, demands);
     } catch (error) {
       const failure = asWalrusError(error);
       const batches = remainderOf(request, failure);
       if (batches === undefined) done(failure);
       else {
         request.onLeftOut?.(failure);
-        this.#admit({ ...request, batches }, transactionalProducerId, done);
+        this.#admit({ ...request, batches }, { ...demands, facts: null }, done);
       }
       return;
     }

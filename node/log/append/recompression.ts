@@ -1,7 +1,6 @@
 /**
  * Gives batches their topic's `compression.type` off the event loop. While a partition has batches
- * here, its later ones wait behind them, whatever their codec. Their requests' memory budget bounds
- * how many wait.
+ * here, its later ones wait behind them, whatever their codec.
  */
 import { copyOf } from '../../../base/binary/copy.ts';
 import { sleep } from '../../../base/system/clock.ts';
@@ -10,8 +9,7 @@ import { recompress } from '../../../protocol/compression/recompress.ts';
 import { compressionOf } from '../../../protocol/recordBatch.ts';
 import type { Compression } from '../../../protocol/recordBatch.ts';
 import type { ServerContext } from '../../server/serverContext.ts';
-import { topicNotFound } from '../router.ts';
-import type { PartitionName } from '../router.ts';
+import { HeldBatches, type Route } from './heldBatches.ts';
 import { codecOf, storedFormOf } from './topicPolicy.ts';
 
 type Context = ServerContext<'metadata'>;
@@ -20,17 +18,12 @@ type Context = ServerContext<'metadata'>;
 type Conformed = readonly Uint8Array[] | WalrusError;
 
 export class Recompression {
+  readonly held: HeldBatches;
   readonly #context: Context;
-  /** By partition: resolves once its latest batches have been passed on. */
-  readonly #tails = new Map<string, Promise<void>>();
-  #stopError: WalrusError | null = null;
 
   constructor(context: Context) {
     this.#context = context;
-  }
-
-  get isIdle(): boolean {
-    return this.#tails.size === 0;
+    this.held = new HeldBatches(context);
   }
 
   /**
@@ -38,32 +31,17 @@ export class Recompression {
    * @param batches - Validated, and valid during this call only.
    */
   conform(
-    name: PartitionName,
+    route: Route,
     batches: readonly Uint8Array[],
     next: (conformed: Conformed) => void,
   ): void {
-    const codec = codecOf(this.#context, name.topic);
-    const ahead = this.isIdle ? undefined : this.#tails.get(keyOf(name));
-    if (ahead === undefined && batches.every((batch) => hasCodec(batch, codec))) {
+    const codec = codecOf(this.#context, route.topic);
+    if (!this.held.has(route) && batches.every((batch) => hasCodec(batch, codec))) {
       next(batches);
       return;
     }
-    const topicId = this.#topicIdOf(name);
-    const work = batches.map((batch) => this.#convert(name.topic, copyOf(batch), codec));
-    const tail = Promise.all([Promise.all(work), ahead])
-      .then(([results]) => {
-        if (this.#tails.get(keyOf(name)) === tail) this.#tails.delete(keyOf(name));
-        const error = this.#stopError ?? results.find((each) => each instanceof WalrusError);
-        if (this.#topicIdOf(name) !== topicId) next(topicNotFound(name.topic));
-        else next(error ?? (results as Uint8Array[]));
-      })
-      .catch((bug: unknown) => this.#context.onBug(bug));
-    this.#tails.set(keyOf(name), tail);
-  }
-
-  /** Batches that are still here fail with this error. */
-  stop(error: WalrusError): void {
-    this.#stopError = error;
+    const work = batches.map((batch) => this.#convert(route.topic, copyOf(batch), codec));
+    this.held.hold<Conformed>(route, Promise.all(work).then(allOrFirstError), next);
   }
 
   async #convert(
@@ -77,16 +55,12 @@ export class Recompression {
       sleep(clock, 1).then(() => recompress(batch, codec)));
     return storedFormOf(this.#context, topic, { batch, converted });
   }
-
-  #topicIdOf({ topic }: PartitionName): number | undefined {
-    return this.#context.metadata.state.topics.get(topic)?.topicId;
-  }
 }
 
 function hasCodec(batch: Uint8Array, codec: Compression | null): boolean {
   return codec === null || compressionOf(batch) === codec;
 }
 
-function keyOf({ topic, partition }: PartitionName): string {
-  return `${topic}/${partition}`;
+function allOrFirstError(results: readonly (Uint8Array | WalrusError)[]): Conformed {
+  return results.find((each) => each instanceof WalrusError) ?? (results as Uint8Array[]);
 }

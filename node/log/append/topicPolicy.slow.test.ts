@@ -3,11 +3,19 @@ import * as zlib from 'node:zlib';
 import { afterEach, beforeAll, expect, test } from '@jest/globals';
 import { decodeUtf8, encodeUtf8 } from '../../../base/binary/bytes.ts';
 import { SILENT } from '../../../base/system/log.ts';
+import { SeededRandom, between } from '../../../base/system/random.ts';
 import { installZlib } from '../../../protocol/compression/decompress.ts';
 import { installEncoders, recompress } from '../../../protocol/compression/recompress.ts';
 import { KAFKA_ERROR as K } from '../../../protocol/kafka/errors.ts';
 import { KAFKA_APIS } from '../../../protocol/kafka/messages/index.ts';
-import { compressionOf, validateBatch } from '../../../protocol/recordBatch.ts';
+import {
+  BATCH_HEADER_BYTES,
+  compressionOf,
+  maxTimestampOf,
+  setMaxTimestamp,
+  validateBatch,
+  withRecords,
+} from '../../../protocol/recordBatch.ts';
 import { RecordBatchBuilder } from '../../../protocol/recordBatchBuilder.ts';
 import { RecordIterator } from '../../../protocol/recordIterator.ts';
 import { nativeEncoders } from '../../io/threads/encoders.ts';
@@ -78,6 +86,52 @@ test('a batch in the right codec does not overtake one that is recompressed', as
   await world.run(500);
   const records = (await world.fetch(name)).flatMap(recordsOf);
   expect(records.map(({ value }) => value).join('')).toBe('abcde');
+});
+
+/** Text that stays large when it is compressed, so that another thread reads its batch. */
+function noiseOf(sizeBytes: number): string {
+  const random = new SeededRandom(sizeBytes);
+  return Array.from({ length: sizeBytes }, () => between(random, 0, 35).toString(36)).join('');
+}
+
+test('no batch overtakes a compressed one whose records another thread reads', async () => {
+  const { name } = await world.create({});
+  await world.produce(name, batchOf('a'));
+  const client = world.connect(0);
+  const values = [noiseOf(60_000), 'b', noiseOf(6000), 'c'];
+  const sent = values.map((value) => {
+    const topicData = [{ name, partitionData: [{ records: recompress(batchOf(value), 'zstd') }] }];
+    return client.call(KAFKA_APIS.Produce, 9, { acks: -1, timeoutMs: 5000, topicData });
+  });
+  await world.wait(Promise.all(sent));
+  await world.run(500);
+  const records = (await world.fetch(name)).flatMap(recordsOf);
+  expect(records.map(({ value }) => value)).toEqual(['a', ...values]);
+});
+
+test('a batch that another thread reads is checked like any other', async () => {
+  const batch = recompress(batchOf(noiseOf(6000), [5, 9]), 'lz4');
+  const changed = (change: (copy: Uint8Array) => void): Uint8Array => {
+    const copy = batch.slice();
+    change(copy);
+    return copy;
+  };
+  const codeOf = async (records: Uint8Array, configs = {}) =>
+    (await world.produce((await world.create(configs)).name, records)).errorCode;
+  const cutOff = withRecords(batch, 'lz4', [batch.subarray(BATCH_HEADER_BYTES, -100)]);
+  expect([
+    await codeOf(changed((copy) => copy.fill(48, 1000, 1004))),
+    await codeOf(cutOff),
+    await codeOf(batch, { 'cleanup.policy': 'compact' }),
+    await codeOf(batch, { 'max.decompressed.message.bytes': '5000' }),
+  ]).toEqual([K.CORRUPT_MESSAGE, K.INVALID_RECORD, K.INVALID_RECORD, K.INVALID_RECORD]);
+
+  const { name } = await world.create({});
+  await world.produce(
+    name,
+    changed((copy) => setMaxTimestamp(copy, 0, -1)),
+  );
+  expect((await world.fetch(name)).map((stored) => maxTimestampOf(stored))).toEqual([9]);
 });
 
 test('LogAppendTime replaces timestamps through every node, and ignores the bounds', async () => {

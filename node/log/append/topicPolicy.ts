@@ -1,4 +1,5 @@
 /** What a topic's configs mean for the batches that are appended to it, in every protocol. */
+import { assert } from '../../../base/assert.ts';
 import { supports } from '../../../base/cluster/features.ts';
 import { isCompacted } from '../../../base/configs/cleanupPolicy.ts';
 import { WalrusError, isWalrusError } from '../../../base/errors.ts';
@@ -8,7 +9,7 @@ import type { StoredConfigs } from '../../../base/configs/storedConfigs.ts';
 import { REQUEST_OVERHEAD_BYTES } from '../../../protocol/client/sizeLimits.ts';
 import { runAtMsOf } from '../../../protocol/jobTime.ts';
 import { partitionOf } from '../../../protocol/partitioner.ts';
-import { checkProducedBatch, keyMissing } from '../../../protocol/producedBatch.ts';
+import { checkProducedBatch, keyMissing, type Demands } from '../../../protocol/producedBatch.ts';
 import {
   BATCH_LOG_OVERHEAD_BYTES,
   batchError,
@@ -57,7 +58,6 @@ export interface Destination {
 
 /**
  * Validates a client's batches on the node that received them.
- * @param transactionalProducerId - The producer whose transactional batches the client may send.
  * @returns each batch, as a view of `batches`.
  * @throws {WalrusError} if the topic rejects any of them.
  */
@@ -65,13 +65,14 @@ export function admitBatches(
   context: Context,
   destination: Destination,
   batches: Uint8Array,
-  transactionalProducerId?: number,
+  { transactionalProducerId, facts }: Omit<Demands, 'maxBytes'> = {},
 ): Uint8Array[] {
   const { topic } = destination;
   const found = soundBatches(batches);
+  assert(!facts || found.length === 1, 'Facts describe one batch');
   for (const batch of found) {
     const { largestBytes, lacksKey } = checkWithinMemory(context, batch, (maxBytes) =>
-      checkProducedBatch(batch, 0, { maxBytes, transactionalProducerId }),
+      checkProducedBatch(batch, 0, { maxBytes, transactionalProducerId, facts }),
     );
     // Only the rules that the batch may break, so that its records are usually read once.
     const rules = [

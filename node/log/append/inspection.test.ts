@@ -1,0 +1,93 @@
+import { expect, test } from '@jest/globals';
+import { SILENT } from '../../../base/system/log.ts';
+import { WalrusError } from '../../../base/errors.ts';
+import { SeededRandom, between } from '../../../base/system/random.ts';
+import { installEncoders, recompress } from '../../../protocol/compression/recompress.ts';
+import type { RecordFacts } from '../../../protocol/producedBatch.ts';
+import { RecordBatchBuilder } from '../../../protocol/recordBatchBuilder.ts';
+import { nativeEncoders } from '../../io/threads/encoders.ts';
+import type { ServerContext } from '../../server/serverContext.ts';
+import type { Route } from './heldBatches.ts';
+import { Inspection, PENDING_BYTES_MAX } from './inspection.ts';
+
+installEncoders(nativeEncoders(SILENT));
+
+const FACTS: RecordFacts = { largestBytes: 1, lacksKey: false, latestMs: 5 };
+const SMALL = batchOf(10);
+const LARGE = batchOf(0.4 * PENDING_BYTES_MAX);
+
+function batchOf(sizeBytes: number): Uint8Array {
+  const random = new SeededRandom(1);
+  const builder = new RecordBatchBuilder({ maxBytes: PENDING_BYTES_MAX });
+  const value = Uint8Array.from({ length: sizeBytes }, () => between(random, 0, 255));
+  builder.appendValue(value, 5);
+  return recompress(builder.finish(), 'lz4');
+}
+
+/** An inspection whose thread answers only in `finish`, and then in reverse. */
+function setUp() {
+  const answers: ((facts: RecordFacts) => void)[] = [];
+  const topics = new Map([['a', { topicId: 1 }]]);
+  const context = {
+    inspector: { inspect: () => new Promise((resolve) => answers.push(resolve)) },
+    limits: {},
+    metadata: { state: { topics } },
+  };
+  const inspection = new Inspection(context as unknown as ServerContext<'metadata'>);
+  const passed: string[] = [];
+  const send = (name: string, batch: Uint8Array, route: Partial<Route> = {}): void => {
+    const batches = batch.slice();
+    inspection.inspect({ topic: 'a', partition: 0, batches, ...route }, (result) => {
+      if (result instanceof WalrusError) passed.push(`${name} ${result.code}`);
+      else if (Buffer.compare(result.batches, batch) !== 0) passed.push(`${name} changed`);
+      else passed.push(`${name} ${result.facts ? 'inspected' : 'unchecked'}`);
+    });
+    batches.fill(0);
+  };
+  const finish = async (): Promise<void> => {
+    for (const answer of answers.splice(0).reverse()) answer(FACTS);
+    await new Promise(setImmediate);
+    expect(inspection.held.isIdle).toBe(true);
+  };
+  return { inspection, topics, passed, send, finish };
+}
+
+test("a partition's batches keep their order, and other partitions do not wait", async () => {
+  const { passed, send, finish } = setUp();
+  send('1', SMALL);
+  send('2', LARGE);
+  send('3', SMALL);
+  send('4', LARGE);
+  send('other', SMALL, { partition: 1 });
+  expect(passed.splice(0)).toEqual(['1 unchecked', 'other unchecked']);
+  await finish();
+  expect(passed).toEqual(['2 inspected', '3 unchecked', '4 inspected']);
+});
+
+test('while the thread is at its bound, the event loop gets the batches at once', async () => {
+  const { passed, send, finish } = setUp();
+  for (const partition of [0, 1, 2]) send(String(partition), LARGE, { partition });
+  expect(passed.splice(0)).toEqual(['2 unchecked']);
+  await finish();
+  send('later', LARGE);
+  await finish();
+  expect(passed.sort()).toEqual(['0 inspected', '1 inspected', 'later inspected']);
+});
+
+test('U4: a held batch of a Kafka client that was sent away is not passed on', async () => {
+  const { inspection, passed, send, finish } = setUp();
+  send('kafka', LARGE, { isKafka: true });
+  send('library', SMALL);
+  inspection.held.release();
+  send('retry', SMALL, { isKafka: true });
+  await finish();
+  expect(passed).toEqual(['kafka METADATA_UNAVAILABLE', 'library unchecked', 'retry unchecked']);
+});
+
+test('a held batch does not reach a new topic of the same name', async () => {
+  const { topics, passed, send, finish } = setUp();
+  send('1', LARGE);
+  topics.set('a', { topicId: 2 });
+  await finish();
+  expect(passed).toEqual(['1 TOPIC_NOT_FOUND']);
+});
