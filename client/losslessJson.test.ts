@@ -4,8 +4,8 @@ import { json } from './serializers.ts';
 const read = (text: string): unknown => json().deserialize(Buffer.from(text), 't');
 const write = (value: unknown): unknown => json().serialize(value, 't');
 
-test.each(['9007199254740993', '-9007199254740993', '1152921504606846976'])(
-  'json() does not round the integer %s',
+test.each(['9007199254740993', '-9007199254740993', '1152921504606846976', '1e400', '-2.5E+309'])(
+  'json() does not round %s',
   (digits) => {
     expect(() => read(`{"id":${digits}}`)).toThrow(`json() would round ${digits} in "id"`);
   },
@@ -17,6 +17,7 @@ test.each([
   '"9007199254740993"',
   '0.12345678901234567890',
   '[6.02e23,1234567890123456]',
+  '[1e308,"1e400"]',
 ])('json() reads %s', (text) => {
   expect(read(text)).toEqual(JSON.parse(text));
 });
@@ -27,6 +28,7 @@ test.each<[string, unknown]>([
   ['the Promise', Promise.resolve(1)],
   ['the RegExp', /a/],
   ['the Map Iterator', new Map([[1, 2]]).keys()],
+  ['the Error', new TypeError('Its message is not enumerable')],
   ['NaN', NaN],
   ['-Infinity', -Infinity],
   ['an invalid Date', new Date(NaN)],

@@ -4,8 +4,8 @@
  */
 import { shown } from '../base/arguments.ts';
 
-/** A double holds every integer of 15 digits. */
-const MAY_BE_ROUNDED = /\d{16}/;
+/** A double holds every integer of 15 digits, and every exponent of two. Hex strings are none. */
+const MAY_BE_ROUNDED = /\d(?:\d{15}|[eE]\+?\d{3,}(?![\w"-]))/;
 const INTEGER = /^-?\d+$/;
 /** What `JSON.stringify` makes of the values that it cannot write. */
 const MAY_BE_REPLACED = /null|\{\}/;
@@ -13,13 +13,13 @@ const MAY_BE_REPLACED = /null|\{\}/;
 const OPAQUE_TAG =
   /^\[object ((?:Weak)?(?:Set|Map)|Promise|RegExp|ArrayBuffer|\w*Generator|.*Iterator.*)\]$/;
 
-/** @throws {RangeError} for an integer whose digits a number would change. */
+/** @throws {RangeError} for an integer whose digits would change, or a number that overflows. */
 export function parseLosslessly(text: string): unknown {
   if (!MAY_BE_ROUNDED.test(text)) return JSON.parse(text);
   return JSON.parse(text, (key, value: unknown, context?: { readonly source?: string }) => {
     if (typeof value !== 'number' || Number.isSafeInteger(value)) return value;
     const source = context?.source ?? '';
-    if (!INTEGER.test(source) || String(value) === source) return value;
+    if (INTEGER.test(source) ? String(value) === source : Number.isFinite(value)) return value;
     const advice = 'write it as a string, or use a deserializer of your own';
     throw new RangeError(`json() would round ${source}${placeOf(key)} to ${value}: ${advice}`);
   });
@@ -41,6 +41,7 @@ function rejectUnwritable(this: Record<string, unknown>, key: string, value: unk
 function unwritable(value: unknown): string | undefined {
   if (typeof value === 'number') return Number.isFinite(value) ? undefined : String(value);
   if (typeof value !== 'object' || value === null) return undefined;
+  if (Error.isError(value) && Object.keys(value).length === 0) return 'the Error';
   const tag = OPAQUE_TAG.exec(Object.prototype.toString.call(value))?.[1];
   return tag === undefined ? undefined : `the ${tag}`;
 }

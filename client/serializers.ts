@@ -95,8 +95,8 @@ export async function awaited<Whole extends KeyAndValue>(record: Whole): Promise
 }
 
 /**
- * JSON in UTF-8. It throws instead of rounding an integer, or of writing a Set, a Map, a promise or
- * NaN as something else.
+ * JSON in UTF-8. It throws instead of rounding an integer, or of writing a Set, a Map, an Error, a
+ * promise or NaN as something else.
  * @param validate - Checks each parsed value, like `schema.parse`. Without it, `T` is unchecked.
  */
 export function json<T = unknown>(validate: (parsed: unknown) => T = (any) => any as T): Serde<T> {
