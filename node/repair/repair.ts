@@ -345,8 +345,11 @@ export class Repair {
       () => host.replica(segmentId)?.digestAt(sealed.tail) ?? 'none',
     );
     if (digest === sealed.digest) return;
+    const replica = host.replica(segmentId);
+    if (replica === undefined)
+      throw new WalrusError('SEGMENT_NOT_FOUND', `The copy of segment ${segmentId} was deleted`);
     const problem = `its digest at ${sealed.tail} is ${digest}, but it was sealed with ${sealed.digest}`;
-    host.replica(segmentId)?.condemn(problem);
+    replica.condemn(problem);
     throw new WalrusError(
       'CORRUPT_SEGMENT',
       `The replica of segment ${segmentId} is wrong: ${problem}`,
