@@ -1,5 +1,8 @@
 /** A new cluster, on its own virtual time, that begins with a copy of a run's bucket. */
+import { assertDefined } from '../../../base/assert.ts';
 import { SeededRandom } from '../../../base/system/random.ts';
+import type { LoadedPoint } from '../../backup/restorePoints.ts';
+import { neededSpans } from '../../backup/tailReader.ts';
 import { loadBackup } from '../../restore/backupSource.ts';
 import type { RestoreSource } from '../../restore/backupSource.ts';
 import { previewRestore } from '../../restore/restore.ts';
@@ -58,6 +61,20 @@ export function sourceOf({ clusterId }: BucketCopy): RestoreSource {
   return { location: SIM_TIERING.location, clusterId, untilMs: null, holdsRetention: true };
 }
 
+/** A restore puts the markers that it owes at offsets where the original may have later records. */
+function beforeOwedMarkers(logs: Logs, backup: LoadedPoint): Logs {
+  const spans = neededSpans(backup);
+  const cut = new Map(logs);
+  for (const { segmentId } of backup.manifest.owed) {
+    const segment = assertDefined(backup.state.segments.get(segmentId), 'The cut has it');
+    const name = `${segment.topic}-${segment.partition}`;
+    const log = logs.get(name);
+    const to = spans.get(segmentId)?.to ?? segment.baseOffset;
+    if (log !== undefined) cut.set(name, { ...log, end: Math.min(log.end, to) });
+  }
+  return cut;
+}
+
 export class RestoredCluster {
   readonly #copy: BucketCopy;
   readonly #bucket: Bucket;
@@ -86,10 +103,10 @@ export class RestoredCluster {
     const { cluster } = this.#world;
     await cluster.startAll(CALM_MS_MAX);
     const logs = (this.#logs = await readLogs(this.#world, 'Restorable'));
-    const incomplete = await this.#incomplete();
+    const backup = await this.#loadBackup();
     checkCut(original, {
-      logs,
-      incomplete,
+      logs: beforeOwedMarkers(logs, backup),
+      incomplete: this.#incomplete(backup),
       offsets: committedOffsets(cluster),
       pointMs: this.#pointMs(),
     });
@@ -148,14 +165,18 @@ export class RestoredCluster {
     return writes.map(({ to: { log }, offset = -1, key, value }) => ({ log, offset, key, value }));
   }
 
-  /** The logs that the restore's report names. Only faults excuse them. */
-  async #incomplete(): Promise<Restored['incomplete']> {
+  #loadBackup(): Promise<LoadedPoint> {
     const { cluster } = this.#world;
-    if (newestMetadata(cluster).tiering.ancestors.at(-1)?.incompleteCount === 0) return new Map();
     const source = sourceOf(this.#copy);
     const clock = new SimClock(cluster.scheduler, new SimProcess(), { offsetMs: 0 });
     const store = this.#bucket.store.open(source.location, cluster.scheduler, clock);
-    const backup = await cluster.settled(loadBackup(store, source));
+    return cluster.settled(loadBackup(store, source));
+  }
+
+  /** The logs that the restore's report names. Only faults excuse them. */
+  #incomplete(backup: LoadedPoint): Restored['incomplete'] {
+    const { cluster } = this.#world;
+    if (newestMetadata(cluster).tiering.ancestors.at(-1)?.incompleteCount === 0) return new Map();
     const logs = incompleteLogs(previewRestore(backup, backup.atMs));
     if (this.#copy.dueMs === 0) return logs;
     throw new Violation(
