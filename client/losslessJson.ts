@@ -41,7 +41,7 @@ function rejectUnwritable(this: Record<string, unknown>, key: string, value: unk
 function unwritable(value: unknown): string | undefined {
   if (typeof value === 'number') return Number.isFinite(value) ? undefined : String(value);
   if (typeof value !== 'object' || value === null) return undefined;
-  if (Error.isError(value) && Object.keys(value).length === 0) return 'the Error';
+  if (value instanceof Error && Object.keys(value).length === 0) return 'the Error';
   const tag = OPAQUE_TAG.exec(Object.prototype.toString.call(value))?.[1];
   return tag === undefined ? undefined : `the ${tag}`;
 }
