@@ -8,5 +8,8 @@ test("the next release's golden snapshot has the newest fields", () => {
   const [, hex = ''] = Object.values(makeMetadataFiles());
   const state = decodeSnapshot(fromHex(hex.replaceAll('\n', '')));
   expect(() => assertNewestFields(state)).not.toThrow();
-  expect(state.topics.get('newest')?.configs).toEqual({ 'backup.enable': 'false' });
+  expect(state.topics.get('newest')?.configs).toEqual({
+    'backup.enable': 'false',
+    'queue.holds': 'all',
+  });
 });
