@@ -417,6 +417,9 @@ export class TestedCluster {
   /** Removes everything, and offers the volumes again. */
   async remove(): Promise<void> {
     await this.removeNamespace();
+    // These outlive their namespace, and would keep Helm from installing the next operator.
+    const ofOperator = '--selector=app.kubernetes.io/name=walrus-operator';
+    await this.kube.kubectl(['delete', 'clusterrole,clusterrolebinding', ofOperator]);
     await removeDefinition(this.kube);
     await this.kube.recycleVolumes();
   }
