@@ -34,12 +34,16 @@ afterEach(async () => {
   fs.rmSync(directory, { recursive: true });
 });
 
-type SecretData = Record<string, string>;
+/** The lines of all its keys. */
+type SecretData = readonly string[];
 
 async function userSecret(): Promise<SecretData> {
-  return JSON.parse(
-    await sea.kubectl(['get', 'secret/sea-user-shop', '-o=jsonpath={.data}']),
-  ) as SecretData;
+  const json = await sea.kubectl(['get', 'secret/sea-user-shop', '-o=jsonpath={.data}']);
+  return Object.entries(JSON.parse(json) as Record<string, string>).flatMap(([key, value]) =>
+    atob(value)
+      .split('\n')
+      .map((line) => `${key}: ${line}`),
+  );
 }
 
 async function declareUser(): Promise<SecretData> {
@@ -51,9 +55,9 @@ async function declareUser(): Promise<SecretData> {
   return await userSecret();
 }
 
-/** Its Secret has kept its keys, and its password was not set again. */
+/** Its Secret has kept its keys and settings, and its password was not set again. */
 async function expectUserKept(before: SecretData): Promise<void> {
-  expect(await userSecret()).toMatchObject(before);
+  expect(await userSecret()).toEqual(expect.arrayContaining([...before]));
   expect(await sea.kubectl(['get', 'events'])).not.toContain('shop has the password of');
   await sea.kubectl(['wait', 'wuser/shop', '--for=condition=Ready', '--timeout=60s']);
 }
