@@ -1,6 +1,6 @@
 /**
- * Checks whether a batch may be stored. A batch is refused if some readers could not read it, or
- * would read it differently. Everything that Kafka's producers send is accepted. The header and the
+ * Checks whether a batch may be stored. As by Kafka's brokers, a batch is rejected if the Java
+ * client could not read it. Everything that Kafka's producers send is accepted. The header and the
  * CRC are checked before (`validateBatch`).
  */
 import { WalrusError, isWalrusError } from '../base/errors.ts';
@@ -44,7 +44,7 @@ export interface RecordFacts {
 }
 
 export interface InspectorCall {
-  /** One batch with a valid header, in memory of its own. */
+  /** One batch with a valid header and CRC, in memory of its own. */
   readonly batch: Uint8Array;
   readonly maxBytes: number;
 }
@@ -116,7 +116,11 @@ class CheckedRecords extends RecordIterator {
 }
 
 function checkRecords(bytes: Uint8Array, at: number, maxBytes: number | undefined): RecordFacts {
-  const records = new CheckedRecords(bytes, at, undefined, { maxBytes, scratch: SCRATCH });
+  const records = new CheckedRecords(bytes, at, undefined, {
+    maxBytes,
+    scratch: SCRATCH,
+    isStrict: true,
+  });
   while (records.next()) {
     checkRecord(records);
     RecordIterator.visitUsual(records, checkRecord);

@@ -313,14 +313,16 @@ function likeGiven(given: Uint8Array, bytes: Uint8Array): Uint8Array {
 interface Memory {
   readonly maxBytes?: number | undefined;
   readonly scratch?: Uint8Array;
+  /** As for `decompress`. */
+  readonly isStrict?: boolean;
 }
 
 function decompressInto(
   codec: Parameters<typeof decompress>[0],
   input: Uint8Array,
-  { maxBytes, scratch }: Memory = {},
+  { maxBytes, scratch, isStrict }: Memory = {},
 ): Uint8Array {
-  return decompress(codec, input, maxBytes, scratch);
+  return decompress(codec, input, maxBytes, { scratch, isStrict });
 }
 
 function readLength(cursor: VarintCursor): number {

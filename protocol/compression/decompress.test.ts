@@ -1,4 +1,5 @@
 import * as zlib from 'node:zlib';
+import { compressFrameSync } from 'lz4-napi';
 import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
 import { concatBytes } from '../../base/binary/bytes.ts';
 import { isWalrusError } from '../../base/errors.ts';
@@ -56,6 +57,49 @@ describe('decompress()', () => {
       `Cannot decompress records (${codec}): they take more than 1000000 bytes`,
     );
     expect(codeOf(() => decompress(codec, bomb, 1e6))).toBe('TOO_LARGE');
+  });
+
+  test('when strict, rejects the frames that a Kafka broker rejects, and no others', () => {
+    const content = Buffer.from('0123456789'.repeat(20));
+    const summed = compressFrameSync(content, { blockChecksums: true, contentChecksum: true });
+    const zstd = zlib.zstdCompressSync(content);
+    const flipped = (at: number): Uint8Array => summed.with(at, summed.at(at)! ^ 1);
+    const frames: Record<string, [Codec, Uint8Array]> = {
+      'a wrong header checksum': ['lz4', flipped(6)],
+      'a wrong block checksum': ['lz4', flipped(-9)],
+      'a wrong content checksum': ['lz4', flipped(-1)],
+      'linked blocks': ['lz4', FOREIGN_DATA.lz4],
+      'bytes behind LZ4': ['lz4', concatBytes([summed, content])],
+      'bytes behind zstd': ['zstd', concatBytes([zstd, content])],
+      'two zstd frames': ['zstd', concatBytes([zstd, zstd])],
+    };
+    const rejected = (isStrict: boolean): string[] =>
+      Object.entries(frames)
+        .filter(([, frame]) => codeOf(() => decompress(...frame, 1e6, { isStrict })) !== 'none')
+        .map(([name]) => name);
+    expect(rejected(false)).toEqual([]);
+    expect(rejected(true)).toEqual([
+      'a wrong header checksum',
+      'a wrong block checksum',
+      'linked blocks',
+      'bytes behind zstd',
+    ]);
+  });
+
+  test("agrees with an encoder's block checksums of every length", () => {
+    for (let length = 1; length < 70; length += 1) {
+      const content = Buffer.from(Array.from({ length }, (_, at) => 251 * (at + length)));
+      const frame = compressFrameSync(content, { blockChecksums: true });
+      expect(content.equals(decompress('lz4', frame, 100, { isStrict: true }))).toBe(true);
+    }
+  });
+
+  test('survives a damaged LZ4 frame when strict', () => {
+    const frame = compressFrameSync(Buffer.from('abc'.repeat(99)), { blockChecksums: true });
+    const result = fuzz(1, [new Uint8Array(frame)], (bytes) =>
+      decompress('lz4', bytes, 1e6, { isStrict: true }),
+    );
+    expect(result.refused).toBeGreaterThan(result.accepted);
   });
 
   test('allocates no memory for a length that is only declared', () => {

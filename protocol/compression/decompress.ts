@@ -7,7 +7,7 @@ import { WalrusError, isWalrusError } from '../../base/errors.ts';
 import { MIB } from '../../base/units.ts';
 import type { Compression } from '../recordBatch.ts';
 import { tooLarge } from './decompression.ts';
-import { decompressLz4 } from './lz4.ts';
+import { checkLz4Frame, decompressLz4 } from './lz4.ts';
 import { decompressSnappy } from './snappy.ts';
 
 /**
@@ -17,7 +17,19 @@ import { decompressSnappy } from './snappy.ts';
 export const DECOMPRESSED_BYTES_MAX = 64 * MIB;
 
 /** Decompresses all of `input` at once. */
-type Decompress = (input: Uint8Array, options: { readonly maxOutputLength: number }) => Uint8Array;
+type Decompress = (input: Uint8Array, options: NativeOptions) => Uint8Array;
+
+interface NativeOptions {
+  readonly maxOutputLength: number;
+  readonly rejectGarbageAfterEnd?: boolean;
+}
+
+export interface DecompressOptions {
+  /** Memory that the result may be a view of. */
+  readonly scratch?: Uint8Array | undefined;
+  /** Also rejects what Kafka's Java client cannot read. Earlier releases may have stored that. */
+  readonly isStrict?: boolean | undefined;
+}
 
 /** The parts of the module `node:zlib` that are needed. */
 export interface Zlib {
@@ -34,7 +46,6 @@ export function installZlib(module: Zlib): void {
 
 /**
  * Decompresses the records of a batch.
- * @param scratch - Memory that the result may be a view of.
  * @throws {WalrusError} CORRUPT_BATCH, TOO_LARGE beyond `maxBytes`, UNSUPPORTED_VERSION without the
  *   codec.
  */
@@ -42,18 +53,22 @@ export function decompress(
   codec: Exclude<Compression, 'none'>,
   input: Uint8Array,
   maxBytes = DECOMPRESSED_BYTES_MAX,
-  scratch?: Uint8Array,
+  { scratch, isStrict = false }: DecompressOptions = {},
 ): Uint8Array {
   try {
     switch (codec) {
       case 'gzip':
-        return decompressNatively(zlib.gunzipSync, input, maxBytes);
+        return decompressNatively(zlib.gunzipSync, input, { maxOutputLength: maxBytes });
       case 'snappy':
         return decompressSnappy(input, maxBytes, scratch);
       case 'lz4':
+        if (isStrict) checkLz4Frame(input);
         return decompressLz4(input, maxBytes, scratch);
       case 'zstd':
-        return decompressNatively(zlib.zstdDecompressSync, input, maxBytes);
+        return decompressNatively(zlib.zstdDecompressSync, input, {
+          maxOutputLength: maxBytes,
+          rejectGarbageAfterEnd: isStrict,
+        });
     }
   } catch (cause) {
     if (!isWalrusError(cause)) throw cause;
@@ -65,17 +80,17 @@ export function decompress(
 function decompressNatively(
   native: Decompress | undefined,
   input: Uint8Array,
-  maxBytes: number,
+  options: NativeOptions,
 ): Uint8Array {
   if (native === undefined) {
     const message = 'this runtime lacks the codec; Walrus needs Node.js 26.14 or newer';
     throw new WalrusError('UNSUPPORTED_VERSION', message);
   }
   try {
-    const { buffer, byteOffset, length } = native(input, { maxOutputLength: maxBytes });
+    const { buffer, byteOffset, length } = native(input, options);
     return new Uint8Array(buffer, byteOffset, length); // a Buffer's slice() would not copy
   } catch (cause) {
-    if (codeOf(cause) === 'ERR_BUFFER_TOO_LARGE') throw tooLarge(maxBytes);
+    if (codeOf(cause) === 'ERR_BUFFER_TOO_LARGE') throw tooLarge(options.maxOutputLength);
     throw new WalrusError('CORRUPT_BATCH', String(cause), { cause });
   }
 }

@@ -16,13 +16,15 @@
  * on in further bytes), bytes to take over, and the distance of a copy, which the last sequence
  * lacks.
  *
- * The checksums are not looked at: the CRC of a record batch covers all of it.
+ * The decoder ignores the checksums: the CRC of a record batch covers all of it.
  *
  * @see lz4/lz4, "LZ4 Frame Format Description", "LZ4 Block Format Description"
  */
 import { Decompression, STEP_BYTES, WORD_BYTES, copyWords, viewOf } from './decompression.ts';
+import { xxh32 } from './xxh32.ts';
 
 const MAGIC = 0x184d2204;
+const MAGIC_BYTES = 4;
 const VERSION = 1;
 const FLAG = {
   INDEPENDENT: 0x20,
@@ -54,6 +56,26 @@ export function decompressLz4(
     if (length >= PLAIN_BLOCK) data.take(length - PLAIN_BLOCK);
     else readBlock(data, data.at + length);
     if ((flags & FLAG.BLOCK_CHECKSUM) !== 0) data.at += CHECKSUM_BYTES;
+  }
+}
+
+/**
+ * Rejects the frames that Kafka's brokers reject, because its Java consumer cannot read them.
+ * @throws {WalrusError} CORRUPT_BATCH
+ */
+export function checkLz4Frame(input: Uint8Array): void {
+  const data = new Decompression(input, 0);
+  const flags = readHeader(data);
+  if ((flags & FLAG.INDEPENDENT) === 0)
+    data.fail("its blocks are linked, and Kafka's Java client reads only independent ones");
+  const headerChecksum = (xxh32(input.subarray(MAGIC_BYTES, data.at - 1)) >>> 8) & 0xff;
+  if (input[data.at - 1] !== headerChecksum) data.fail('the checksum of its header is wrong');
+  if ((flags & FLAG.BLOCK_CHECKSUM) === 0) return;
+  for (let length = data.number(4); length !== 0; length = data.number(4)) {
+    const start = data.at;
+    data.at += length % PLAIN_BLOCK;
+    const checksum = xxh32(input.subarray(start, data.at));
+    if (data.number(CHECKSUM_BYTES) !== checksum) data.fail('the checksum of a block is wrong');
   }
 }
 
