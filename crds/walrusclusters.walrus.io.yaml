@@ -1252,9 +1252,9 @@ spec:
                       minimum: 0
                       maximum: 8
                       type: integer
-                      description: "Threads for the sockets and TLS of clients, and of bulk data between nodes. On Linux, the default is 2
-                        from four CPUs, 3 from eight, and at most one for each 512MiB of a memory limit. It is 0 with
-                        fewer CPUs, or under 1GiB. From 0 to 8. Default: 0."
+                      description: "Threads for the sockets and TLS of clients, and of bulk data between nodes. With any, one more checks
+                        compressed batches. On Linux, the default is 2 from four CPUs, 3 from eight, and at most one for
+                        each 512MiB of a memory limit. It is 0 with fewer CPUs, or under 1GiB. From 0 to 8. Default: 0."
                 placement:
                   type: object
                   default:

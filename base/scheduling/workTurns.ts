@@ -6,8 +6,9 @@
 import type { Clock } from '../system/clock.ts';
 import { KIB, MIB } from '../units.ts';
 
-/** About two milliseconds. */
 export const TURN_COST_MAX = MIB;
+/** About how long work of that cost takes. */
+export const TURN_MS = 2;
 /** Less is not worth counting. */
 const COST_MIN = 16 * KIB;
 

@@ -47,9 +47,9 @@ export const LIMITS = {
     min: 0,
     max: 8,
     description:
-      'Threads for the sockets and TLS of clients, and of bulk data between nodes. On Linux, the ' +
-      'default is 2 from four CPUs, 3 from eight, and at most one for each 512MiB of a memory ' +
-      'limit. It is 0 with fewer CPUs, or under 1GiB.',
+      'Threads for the sockets and TLS of clients, and of bulk data between nodes. With any, one ' +
+      'more checks compressed batches. On Linux, the default is 2 from four CPUs, 3 from eight, ' +
+      'and at most one for each 512MiB of a memory limit. It is 0 with fewer CPUs, or under 1GiB.',
   }),
   maxPeerQueueBytes: bytes({
     default: 64 * MIB,

@@ -3,6 +3,7 @@
  * requests' memory budget bounds how many are held.
  */
 import type { WalrusError } from '../../../base/errors.ts';
+import { TURN_COST_MAX, TURN_MS } from '../../../base/scheduling/workTurns.ts';
 import type { ServerContext } from '../../server/serverContext.ts';
 import { topicNotFound } from '../router.ts';
 import type { PartitionName } from '../router.ts';
@@ -13,6 +14,15 @@ type Context = ServerContext<'metadata'>;
 
 /** Where batches are to go, and from which kind of client they come. */
 export type Route = PartitionName & Pick<Append, 'isKafka'>;
+
+interface Work<Result> {
+  readonly work: Promise<Result>;
+  /**
+   * Whether passing the result on may take long. Partitions then take turns, between the event
+   * loop's other work, because the bound on reading sockets no longer covers it.
+   */
+  readonly isCostly?: (result: Result) => boolean;
+}
 
 export class HeldBatches {
   readonly #context: Context;
@@ -37,18 +47,23 @@ export class HeldBatches {
   /** Calls `next` with the work's result, in the order of a partition's calls. */
   hold<Result>(
     route: Route,
-    work: Promise<Result>,
+    { work, isCostly }: Work<Result>,
     next: (result: Result | WalrusError) => void,
   ): void {
+    const { clock, turns } = this.#context;
     const key = keyOf(route);
     const topicId = this.#topicIdOf(route);
     const releaseCount = this.#releaseCount;
     const tail = Promise.all([work, this.#tails.get(key)])
-      .then(([result]) => {
+      .then(async ([result]) => {
+        const turn = isCostly?.(result) === true ? turns.wait(true) : null;
+        if (turn !== null) await turn;
         if (this.#tails.get(key) === tail) this.#tails.delete(key);
         const isReleased = route.isKafka === true && this.#releaseCount !== releaseCount;
+        const startMs = clock.monotonicMs();
         if (this.#topicIdOf(route) !== topicId) next(topicNotFound(route.topic));
         else next(this.#stopError ?? (isReleased ? releasedError(route) : result));
+        turns.charge((TURN_COST_MAX * (clock.monotonicMs() - startMs)) / TURN_MS);
       })
       .catch((bug: unknown) => this.#context.onBug(bug));
     this.#tails.set(key, tail);

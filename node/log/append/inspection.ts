@@ -7,7 +7,7 @@ import { copyOf } from '../../../base/binary/copy.ts';
 import type { WalrusError } from '../../../base/errors.ts';
 import { KIB, MIB } from '../../../base/units.ts';
 import type { RecordFacts } from '../../../protocol/producedBatch.ts';
-import { batchSizeOf, compressionOf, validateBatchHeader } from '../../../protocol/recordBatch.ts';
+import { batchSizeOf, compressionOf, validateBatch } from '../../../protocol/recordBatch.ts';
 import type { ServerContext } from '../../server/serverContext.ts';
 import { HeldBatches, type Route } from './heldBatches.ts';
 
@@ -15,10 +15,14 @@ type Context = ServerContext<'metadata'>;
 
 /** The event loop reads a smaller batch in the time that it takes to hand one over. */
 const BATCH_BYTES_MIN = 2 * KIB;
-/** The most compressed bytes that wait for the thread. They take it up to about 40 ms. */
-export const PENDING_BYTES_MAX = 2 * MIB;
-/** The thread gives up on larger records, so it needs little memory. */
+/**
+ * The thread gives up on records that take more than this, or this multiple of their batch. So it
+ * needs little memory, and the most that a batch can cost it is known in advance.
+ */
 const RECORDS_BYTES_MAX = 4 * MIB;
+const INFLATION_MAX = 32;
+/** The sum of those limits for the waiting batches. Usual ones take the thread about 30 ms. */
+const PENDING_BYTES_MAX = 32 * MIB;
 
 export interface Inspected {
   readonly batches: Uint8Array;
@@ -45,26 +49,34 @@ export class Inspection {
     next: (inspected: Inspected | WalrusError) => void,
   ): void {
     const { batches } = request;
-    if (this.#isForThread(batches)) this.held.hold(request, this.#ask(copyOf(batches)), next);
-    else if (this.held.has(request))
-      this.held.hold(request, Promise.resolve({ batches: copyOf(batches) }), next);
-    else next({ batches });
+    const isForThread = this.#isForThread(batches);
+    if (!isForThread && !this.held.has(request)) {
+      next({ batches });
+      return;
+    }
+    const copy = copyOf(batches);
+    const work = isForThread ? this.#ask(copy) : Promise.resolve({ batches: copy });
+    this.held.hold<Inspected>(request, { work, isCostly: ({ facts }) => !facts }, next);
   }
 
   #isForThread(batches: Uint8Array): boolean {
     const { length } = batches;
     if (this.#context.inspector === undefined || length < BATCH_BYTES_MIN) return false;
     if (compressionOf(batches) === 'none' || batchSizeOf(batches, 0) !== length) return false;
-    const hasCapacity = this.#pendingBytes + length <= PENDING_BYTES_MAX;
-    return hasCapacity && validateBatchHeader(batches, 0, length) === null;
+    const hasCapacity = this.#pendingBytes + this.#limitOf(batches) <= PENDING_BYTES_MAX;
+    return hasCapacity && validateBatch(batches, 0, length) === null;
+  }
+
+  #limitOf({ length }: Uint8Array): number {
+    const { maxBatchBytes = Infinity } = this.#context.limits;
+    return Math.min(INFLATION_MAX * length, RECORDS_BYTES_MAX, maxBatchBytes);
   }
 
   async #ask(batch: Uint8Array): Promise<Inspected> {
-    const { inspector, limits } = this.#context;
-    const maxBytes = Math.min(RECORDS_BYTES_MAX, limits.maxBatchBytes ?? Infinity);
-    this.#pendingBytes += batch.length;
-    const facts = (await inspector?.inspect({ batch, maxBytes })) ?? null;
-    this.#pendingBytes -= batch.length;
+    const maxBytes = this.#limitOf(batch);
+    this.#pendingBytes += maxBytes;
+    const facts = (await this.#context.inspector?.inspect({ batch, maxBytes })) ?? null;
+    this.#pendingBytes -= maxBytes;
     return { batches: batch, facts };
   }
 }

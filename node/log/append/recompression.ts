@@ -41,7 +41,7 @@ export class Recompression {
       return;
     }
     const work = batches.map((batch) => this.#convert(route.topic, copyOf(batch), codec));
-    this.held.hold<Conformed>(route, Promise.all(work).then(allOrFirstError), next);
+    this.held.hold<Conformed>(route, { work: Promise.all(work).then(allOrFirstError) }, next);
   }
 
   async #convert(
