@@ -60,7 +60,7 @@ export async function loadSuiteImage(cluster: KubeCluster): Promise<string> {
     await buildImage({ root: ROOT, base: await pinnedBase(), out, name, version: VERSION });
   }
   fs.utimesSync(out, new Date(), new Date());
-  await cluster.loadImage(out);
+  if (!(await cluster.hasImage(name))) await cluster.loadImage(out);
   return name;
 }
 

@@ -15,6 +15,7 @@ import { listOf } from './manifests.ts';
 import type { KubeObject } from './manifests.ts';
 import { setCable } from './network.ts';
 import {
+  hasImage,
   importImage,
   killContainers,
   runningContainers,
@@ -114,6 +115,12 @@ export class LocalCluster implements KubeCluster {
   /** Imports an OCI archive into every node that runs. */
   async loadImage(archive: string): Promise<void> {
     await Promise.all(this.nodes.map((node) => importImage(this.spec, node, archive)));
+  }
+
+  /** Whether every node that runs has an image of this name. */
+  async hasImage(name: string): Promise<boolean> {
+    const found = await Promise.all(this.nodes.map((node) => hasImage(this.spec, node, name)));
+    return found.every(Boolean);
   }
 
   /** Gives an image that was loaded another name beside its own, on every node that runs. */

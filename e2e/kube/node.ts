@@ -79,6 +79,10 @@ export async function importImage(spec: ClusterSpec, node: string, archive: stri
   await ctr(spec, node, ['images', 'import', archive]);
 }
 
+export async function hasImage(spec: ClusterSpec, node: string, name: string): Promise<boolean> {
+  return (await ctr(spec, node, ['images', 'list', '--quiet', `name==${name}`])).trim() !== '';
+}
+
 /** Gives an image another name beside its own. */
 export async function tagImage(
   spec: ClusterSpec,
