@@ -62,6 +62,7 @@ test('a node hands over, sends clients away, closes its disk, and then its other
     'closing the schema registry',
     'closing the object stores',
     'ending compaction',
+    'ending the checks of batches',
     'ending recompression',
     'closing the peer port',
     'closing the http port',
