@@ -114,6 +114,17 @@ test('a node that is stopped before it has opened its disk leaves it unlocked', 
   await node.stop();
 });
 
+test('a node that is stopped between two attempts to join rejects `registered`', async () => {
+  using folder = createFolder();
+  const [silent, ...ports] = await freePorts(4);
+  const node = await start(folder.path, ports, `--join=127.0.0.1:${silent!}`);
+  await waitFor('the first attempt has failed', 120_000, () =>
+    fs.readFileSync(`${folder.path}/log`, 'utf8').includes('a member does not respond yet'),
+  );
+  await node.stop();
+  await expect(node.registered).rejects.toMatchObject({ code: 'SHUTTING_DOWN' });
+});
+
 test('a node that has left its cluster keeps only its HTTP port, until it is stopped', async () => {
   using firstFolder = createFolder();
   using secondFolder = createFolder();

@@ -327,7 +327,11 @@ class NodeProcess implements RunningNode, AdminNode {
       await this.#close();
       throw error;
     }
-    this.registered = this.#start();
+    // The end cancels all timers, so a start that waits for one would never settle.
+    const cutShort = this.ended.then((reason) => {
+      throw reason ?? new WalrusError('SHUTTING_DOWN', 'The node has stopped');
+    });
+    this.registered = Promise.race([this.#start(), cutShort]);
     this.registered.catch((error: unknown) => this.#fail(error));
   }
 

@@ -209,7 +209,12 @@ export class WalrusNode {
     const restoreWorld = { ...worldWithPause, progress: this.restoring };
     if (isCreator) await restoreIfNew(this.#options, this.#founding, restoreWorld);
     this.#throwIfStopped(); // otherwise, a disk would be opened that nobody closes
-    const storage = await this.#openStorage();
+    const opening = this.#openStorage();
+    this.#stops.defer(() => {
+      this.#closed = this.#closeStorage(opening);
+    });
+    const storage = await opening;
+    this.#throwIfStopped();
     this.#world.transport.dropForeignPeers?.();
     const parts = this.#assemble(storage, isCreator);
     this.#parts = parts;
@@ -290,11 +295,14 @@ export class WalrusNode {
     return this.opening.open({ ...options, region: buffers.region }, () => this.#throwIfStopped());
   }
 
-  #assemble(storage: Engine, isCreator: boolean): NodeParts {
+  /** Waits for an opening that is under way. One that fails has closed the disk itself. */
+  async #closeStorage(opening: Promise<Engine>): Promise<void> {
+    const storage = this.#parts?.storage ?? (await opening.catch(() => null));
     // The disk stays locked until the writes of the access mode and of Raft have ended, too.
-    this.#stops.defer(() => {
-      this.#closed = storage.close(this.#accessMode.settle().then(() => this.#parts?.raft.closed));
-    });
+    await storage?.close(this.#accessMode.settle().then(() => this.#parts?.raft.closed));
+  }
+
+  #assemble(storage: Engine, isCreator: boolean): NodeParts {
     const foundation: Foundation = {
       world: this.#world,
       options: this.#options,

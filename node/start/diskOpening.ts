@@ -12,10 +12,10 @@ export class DiskOpening {
   progress: string | null = null;
 
   /**
-   * @param throwIfStopped - Called at each pause, and at the end.
+   * @param throwIfStopped - Called at each pause.
    * @throws {WalrusError} As `openStorage`; SHUTTING_DOWN
    */
-  async open(
+  open(
     options: OpenStorageOptions & { readonly logger: Logger },
     throwIfStopped: () => void,
   ): Promise<Engine> {
@@ -30,13 +30,6 @@ export class DiskOpening {
           logger.log('info', 'opening the disk', { checked: doneCount, replicas: totalCount });
       },
     });
-    const storage = await inTurns(clock, opening).finally(() => (this.progress = null));
-    try {
-      throwIfStopped();
-    } catch (error) {
-      await storage.close();
-      throw error;
-    }
-    return storage;
+    return inTurns(clock, opening).finally(() => (this.progress = null));
   }
 }
