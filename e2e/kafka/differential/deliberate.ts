@@ -86,6 +86,12 @@ export const DELIBERATE: readonly Deliberate[] = [
     walrus: /^\[49\]$/,
   },
   {
+    reason: 'Both reject the batch for good. Kafka reports an unknown error, and Walrus the cause.',
+    action: /^Produce v11 "unreadable: /,
+    kafka: /^\[-1\]$/,
+    walrus: /^\[87\]$/,
+  },
+  {
     reason: "Dots and underscores collide only in the names of Kafka's metrics.",
     action: /^CreateTopics v\d+ "guard-topics_two"$/,
     kafka: /^\[17\]$/,

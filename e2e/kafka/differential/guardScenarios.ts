@@ -5,6 +5,7 @@
 import { concatBytes } from '../../../base/binary/bytes.ts';
 import { BATCH_ATTRIBUTE, BATCH_FIELD } from '../../../protocol/recordBatch.ts';
 import { BATCH_FORMS, batchOf, patched, transactionalBatchOf } from '../batches.ts';
+import { framesOf } from './frames.ts';
 import { errorsIn } from './normalize.ts';
 import type { Scenario } from './scenario.ts';
 import { TIMEOUT_MS, TOPIC_RESOURCE, scripted } from './session.ts';
@@ -69,6 +70,7 @@ async function batches(session: Session): Promise<void> {
   const idempotent = batchOf(RECORDS, { ...producer, baseSequence: 0 });
   const cases = {
     ...Object.fromEntries(Object.entries(BATCH_FORMS).map(([name, form]) => [name, form(batch)])),
+    ...framesOf(batch),
     'more offsets than records': withInt(batch, BATCH_FIELD.LAST_OFFSET_DELTA, 5),
     'a negative offset range': withInt(batch, BATCH_FIELD.LAST_OFFSET_DELTA, -2),
     'a count of 0': withInt(batch, BATCH_FIELD.RECORDS_COUNT, 0),
