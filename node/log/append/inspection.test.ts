@@ -109,6 +109,26 @@ test('partitions take turns at the costly batches that the thread has given up o
   expect(turns).toEqual(['1 unchecked', 'other unchecked', '2 unchecked', '3 unchecked']);
 });
 
+test('a batch still waits when only the first of those before it has been passed on', async () => {
+  const { passed, send, runTurn, finish } = setUp();
+  send('1', LARGE);
+  send('2', LARGE);
+  await runTurn(null);
+  expect(passed.splice(0)).toEqual(['1 unchecked']);
+  send('3', SMALL);
+  await runTurn(null);
+  await finish();
+  expect(passed).toEqual(['2 unchecked', '3 unchecked']);
+});
+
+test('a held batch fails when its node stops', async () => {
+  const { inspection, passed, send, finish } = setUp();
+  send('1', LARGE);
+  inspection.held.stop(new WalrusError('SHUTTING_DOWN', 'The node is stopping'));
+  await finish();
+  expect(passed).toEqual(['1 SHUTTING_DOWN']);
+});
+
 test('U4: a held batch of a Kafka client that was sent away is not passed on', async () => {
   const { inspection, passed, send, finish } = setUp();
   send('kafka', LARGE, { isKafka: true });
