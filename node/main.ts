@@ -62,7 +62,7 @@ import { BoundedStops } from './start/stops.ts';
 import { WalrusNode } from './walrusNode.ts';
 import type { NodeParts } from './start/nodeParts.ts';
 import { sharedSettingsOf } from './config/sharedSettings.ts';
-import { nodeOptionsOf, setupOf } from './start/nodeOptions.ts';
+import { advertisedAddress, nodeOptionsOf, setupOf } from './start/nodeOptions.ts';
 import { isRestart } from './start/restart.ts';
 import type { EventLoopLoad } from './metrics/eventLoopLoad.ts';
 
@@ -272,14 +272,7 @@ class NodeProcess implements RunningNode, AdminNode {
   }
 
   get clientAddress(): string {
-    return this.#advertised('client', this.ports.client);
-  }
-
-  #advertised(kind: 'client' | 'peer' | 'http', listenPort: number): string {
-    const settings = this.#settings;
-    const host = settings[`${kind}AdvertiseHost`] || settings[`${kind}Host`];
-    const port = settings[`${kind}AdvertisePort`] || listenPort;
-    return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
+    return advertisedAddress(this.#settings, 'client', this.ports.client);
   }
 
   #adminApi(): AdminApi {
@@ -293,7 +286,7 @@ class NodeProcess implements RunningNode, AdminNode {
     const settings = this.#settings;
     try {
       this.#peerPort = await this.#transport.listen(settings.peerHost, settings.peerPort);
-      this.#peerAddress = this.#advertised('peer', this.#peerPort);
+      this.#peerAddress = advertisedAddress(settings, 'peer', this.#peerPort);
       await this.#clientPorts.open(settings, (stream, listener) => {
         if (this.#server !== null && !this.#isStopping && !this.#nodeStops.hasBegun)
           return this.#server.accept(stream, listener);
@@ -342,7 +335,7 @@ class NodeProcess implements RunningNode, AdminNode {
       nodeOptionsOf(settings, {
         peer: this.#peerAddress,
         client: this.clientAddress,
-        http: this.#advertised('http', this.ports.http),
+        http: advertisedAddress(settings, 'http', this.ports.http),
       }),
       {
         clock: this.#clock,

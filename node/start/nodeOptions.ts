@@ -158,3 +158,14 @@ export function setupOf(settings: NodeSettings): Omit<NodeSetup, 'shared' | 'acc
   const security = { clientTls, peerTls, httpTls, accessControl, allowWeakerAccessControl };
   return { ...security, ...peers, replaceDisk, autoCreateTopics };
 }
+
+/** The `host:port` that others are told for one of a node's ports. */
+export function advertisedAddress(
+  settings: NodeSettings,
+  kind: 'client' | 'peer' | 'http',
+  listenPort: number,
+): string {
+  const host = settings[`${kind}AdvertiseHost`] || settings[`${kind}Host`];
+  const port = settings[`${kind}AdvertisePort`] || listenPort;
+  return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
+}
