@@ -36,8 +36,8 @@ import {
   tooLargeError,
   wrongProtocolError,
 } from './connectionErrors.ts';
+import type { ConnectionOptions } from './connectionOptions.ts';
 import { authenticate } from './credentials.ts';
-import type { Credentials } from './credentials.ts';
 import type { ClientWorld } from '../world.ts';
 import { TokenAuthenticator } from './tokenAuthenticator.ts';
 import { Liveness } from './liveness.ts';
@@ -62,25 +62,6 @@ export const THROTTLED_MS_MAX = 10 * 60_000;
  * because the user exceeds a limit.
  */
 const FIRST_CORRELATION_ID = 1;
-
-export interface ConnectionOptions {
-  /** `host:port`. */
-  readonly address: string;
-  readonly clientName: string;
-  /** Authenticates before any request is sent. */
-  readonly credentials?: Credentials | undefined;
-  /** The time for connecting and the handshake together, in ms. */
-  readonly connectTimeoutMs: number;
-  /** The largest request that a topic allows, which may exceed the limit in the handshake. */
-  readonly topicFrameBytes?: () => number;
-  /** Called once, when the connection is over. */
-  readonly onClosed: (error: WalrusError) => void;
-  readonly onOpen: (node: HandshakeResponse) => void;
-  /** Called after `onClosed`, if the node has stopped responding altogether. */
-  readonly onSilent?: () => void;
-  /** Called each time that the node reports that it is degraded or cut off. */
-  readonly onUnwell?: () => void;
-}
 
 interface Waiting {
   readonly api: AnyApi;
@@ -215,10 +196,16 @@ export class Connection {
       timeoutMs,
       resolve: (node) => {
         if (predatesOldestPeer(node.softwareVersion)) this.#fail(oldNodeError(this.address, node));
-        else this.#authenticate(node);
+        else if (this.#accepts(node)) this.#authenticate(node);
       },
       reject: (error) => this.#fail(error),
     });
+  }
+
+  #accepts(node: HandshakeResponse): boolean {
+    const objection = this.#options.objection?.(node) ?? null;
+    if (objection !== null) this.#fail(objection);
+    return objection === null;
   }
 
   #authenticate(node: HandshakeResponse): void {
@@ -251,8 +238,7 @@ export class Connection {
   }
 
   #onReady(node: HandshakeResponse): void {
-    if (this.#error !== null) return;
-
+    if (this.#error !== null || !this.#accepts(node)) return;
     this.#node = node;
     this.#options.onOpen(node);
     const unsent = this.#unsent;

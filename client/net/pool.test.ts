@@ -2,7 +2,7 @@
 import { describe, expect, test } from '@jest/globals';
 import { WalrusError } from '../../base/errors.ts';
 import { APIS } from '../../protocol/client/apis.ts';
-import { THROTTLED_MS_MAX } from './connection.ts';
+import { Connection, THROTTLED_MS_MAX } from './connection.ts';
 import { FakeCluster } from '../testing/fakeCluster.ts';
 import { bytesOf } from '../testing/records.ts';
 import type { ClientWorld } from '../world.ts';
@@ -109,17 +109,56 @@ describe('the handshake', () => {
       code: 'UNSUPPORTED_VERSION',
     });
   });
+});
 
-  test('nodes of two clusters are not mixed', async () => {
+describe('a node of another cluster', () => {
+  const OTHER_ID = 'd'.repeat(32);
+
+  /** The client is given the first node, and learns that the second one leads. */
+  async function setUp() {
     const cluster = new FakeCluster(2);
     cluster.addTopic('t');
-    cluster.node(1).clusterId = 'd'.repeat(32);
     cluster.setLeader('t', 0, 1);
     const client = cluster.client({ addresses: [cluster.node(0).address] });
     const producer = await cluster.until(client.producer({ topic: 't' }));
-    const sending = producer.deliver({ value: bytesOf('0') });
-    await expect(cluster.until(sending)).rejects.toMatchObject({ code: 'WRONG_CLUSTER' });
-    expect(cluster.log('t').values()).toEqual([]);
+    return { cluster, deliver: () => cluster.until(producer.deliver({ value: bytesOf('0') })) };
+  }
+
+  test('counts as unreachable at an address from the metadata', async () => {
+    const { cluster, deliver } = await setUp();
+    cluster.node(1).clusterId = OTHER_ID;
+    cluster.scheduler.schedule(3000, () => cluster.setLeader('t', 0, 0));
+    await deliver();
+    expect(cluster.log('t').values()).toEqual(['0']);
+    const there = cluster.seen.filter(({ node }) => node === cluster.node(1));
+    expect(new Set(there.map(({ call }) => call.name))).toEqual(new Set(['Handshake']));
+  });
+
+  test('fails requests once the given address leads there too', async () => {
+    const { cluster, deliver } = await setUp();
+    await deliver();
+    for (const index of [0, 1]) {
+      cluster.crash(index);
+      Object.assign(cluster.node(index), { clusterId: OTHER_ID, isUp: true });
+    }
+    await expect(deliver()).rejects.toMatchObject({ code: 'WRONG_CLUSTER' });
+    expect(cluster.log('t').values()).toEqual(['0']);
+  });
+
+  test('gets no credentials', async () => {
+    const cluster = new FakeCluster(1);
+    const connection = new Connection(cluster.world, {
+      address: cluster.node(0).address,
+      clientName: 'tests',
+      credentials: { token: () => 'secret' },
+      connectTimeoutMs: 1000,
+      objection: () => new WalrusError('WRONG_CLUSTER', 'Scripted'),
+      onOpen: () => undefined,
+      onClosed: () => undefined,
+    });
+    const pinging = cluster.until(connection.request(APIS.Ping, {}, 1000));
+    await expect(pinging).rejects.toMatchObject({ code: 'WRONG_CLUSTER' });
+    expect(cluster.seen.map(({ call }) => call.name)).toEqual(['Handshake']);
   });
 });
 

@@ -11,6 +11,7 @@ import type { NodeId } from '../../base/units.ts';
 import { APIS } from '../../protocol/client/apis.ts';
 import type { AnyApi, Api } from '../../protocol/client/codec.ts';
 import { Connection, THROTTLED_MS_MAX } from './connection.ts';
+import { OwnCluster } from './ownCluster.ts';
 import { SideConnection } from './sideConnection.ts';
 import { lacksCredentials } from './tokenAuthenticator.ts';
 import type { Credentials } from './credentials.ts';
@@ -84,7 +85,7 @@ export class ConnectionPool {
   readonly #sides = new WeakMap<Connection, SideConnection>();
   /** Addresses that `lookUpNames` has not seen yet. */
   readonly #toLookUp: string[] = [];
-  #clusterId: string | null = null;
+  readonly #cluster: OwnCluster;
   #maxBatchBytes = Infinity;
   /** The largest request that the topic of any producer allows. */
   topicFrameBytes = 0;
@@ -94,6 +95,7 @@ export class ConnectionPool {
   constructor(world: ClientWorld, options: PoolOptions) {
     this.#world = world;
     this.#options = options;
+    this.#cluster = new OwnCluster(options.addresses);
     if (options.addresses.length === 0) {
       throw new WalrusError('INVALID_CONFIG', 'Cannot connect: give the address of a node');
     }
@@ -112,7 +114,7 @@ export class ConnectionPool {
 
   /** null until a node has responded. */
   get clusterId(): string | null {
-    return this.#clusterId;
+    return this.#cluster.id;
   }
 
   get isClosed(): boolean {
@@ -164,15 +166,15 @@ export class ConnectionPool {
 
   #openSide(address: string): Connection {
     const { clientName, connectTimeoutMs, credentials } = this.#options;
-    const connection: Connection = new Connection(this.#world, {
+    return new Connection(this.#world, {
       address,
       clientName,
       connectTimeoutMs,
       credentials,
-      onOpen: ({ clusterId }) => this.#checkCluster(connection, clusterId),
+      objection: ({ clusterId }) => this.#cluster.objectionTo(address, clusterId),
+      onOpen: () => undefined,
       onClosed: () => undefined,
     });
-    return connection;
   }
 
   /**
@@ -301,12 +303,12 @@ export class ConnectionPool {
    */
   get #isRetryUseless(): boolean {
     if (this.#isClosed) return true;
-    return this.#clusterId === null && [...this.#nodes.values()].every((node) => node.isInsecure);
+    return this.#cluster.id === null && [...this.#nodes.values()].every((node) => node.isInsecure);
   }
 
   /** How long to look for a cluster. */
   get #contactMs(): number {
-    return this.#clusterId === null ? this.#options.firstContactMs : Infinity;
+    return this.#cluster.id === null ? this.#options.firstContactMs : Infinity;
   }
 
   /** Which of two successive failures to report: a node's answer says more than silence. */
@@ -365,6 +367,7 @@ export class ConnectionPool {
       connectTimeoutMs,
       credentials,
       topicFrameBytes: () => this.topicFrameBytes,
+      objection: ({ clusterId }) => this.#cluster.objectionTo(address, clusterId),
       onOpen: ({ clusterId, maxBatchBytes }) => {
         // Only current connections count, since a node restarts to raise its limit.
         const limits = [...this.#nodes.values()].flatMap(
@@ -373,7 +376,7 @@ export class ConnectionPool {
         this.#maxBatchBytes = Math.min(maxBatchBytes, ...limits);
         node.failures = 0;
         node.retryAtMs = 0;
-        this.#checkCluster(connection, clusterId);
+        this.#cluster.noteOpen(clusterId);
       },
       onClosed: ({ code }) => {
         this.#sides.get(connection)?.close();
@@ -423,16 +426,6 @@ export class ConnectionPool {
       );
       node.retryAtMs = this.#world.clock.monotonicMs() + AVOID_MS;
     }
-  }
-
-  /** If one client used nodes of two clusters, their records would be mixed. */
-  #checkCluster(connection: Connection, clusterId: string): void {
-    this.#clusterId ??= clusterId;
-    if (this.#clusterId === clusterId) return;
-    const message =
-      `The node at ${connection.address} belongs to the cluster ${clusterId}, ` +
-      `the others to ${this.#clusterId}: give addresses of one cluster`;
-    connection.close(new WalrusError('WRONG_CLUSTER', message));
   }
 }
 
