@@ -9,7 +9,7 @@ import path from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { FEATURE_LEVEL_MAX } from '../../base/cluster/features.ts';
 import { OLDEST_PEER_VERSION } from '../../base/cluster/oldestPeer.ts';
-import { removeDefinition } from '../kube/definition.ts';
+import { releaseObjects, removeDefinition } from '../kube/definition.ts';
 import { ROOT } from '../kube/root.ts';
 import { RELEASES, isKnown, unpack } from '../upgrade/released.ts';
 import { loadReleasedImage } from './releasedImage.ts';
@@ -30,6 +30,7 @@ beforeEach(async () => {
 });
 
 afterEach(async () => {
+  await releaseObjects(sea.kube); // the test uninstalls the operator
   await sea.remove();
   fs.rmSync(directory, { recursive: true });
 });
