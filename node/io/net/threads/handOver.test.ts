@@ -43,6 +43,10 @@ describe('the hand-over between the event loop and an I/O thread', () => {
     expect(runSeeds(count)).toBeGreaterThan(2 * count);
   });
 
+  test('a loan adds no credit that is smaller than the read that a socket has prepared', () => {
+    expect(runHandOver(68) + runHandOver(458)).toBeGreaterThan(0);
+  });
+
   test('catches a buffer that is reused early, by the assertions of the region', () => {
     plantEarlyRelease();
     expect(() => runSeeds(10)).toThrow(/A buffer is not used after|A client gets its own bytes/);

@@ -11,6 +11,8 @@ import type { Channel } from './channel.ts';
 
 /** What a thread may read from a new connection before the event loop has heard of it. */
 export const FIRST_CREDIT_BYTES = 16 * KIB;
+/** A socket takes a buffer of this size for its next read before there is credit. */
+export const GRANT_BYTES_MIN = FIRST_CREDIT_BYTES / 2;
 
 /** From the event loop. */
 export const COMMAND = {

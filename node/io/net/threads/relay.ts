@@ -12,12 +12,10 @@ import type { Clock } from '../../../../base/system/clock.ts';
 import { resetStream } from '../../../../base/system/network.ts';
 import type { ByteStream, StreamHandlers } from '../../../../base/system/network.ts';
 import type { Message, Received } from './channel.ts';
-import { COMMAND, FIRST_CREDIT_BYTES, REPORT } from './messages.ts';
+import { COMMAND, FIRST_CREDIT_BYTES, GRANT_BYTES_MIN, REPORT } from './messages.ts';
 import type { ClonedError, Command, Report, ThreadChannel } from './messages.ts';
 import { COPIED_BYTES_MIN } from './threadWrites.ts';
 
-/** A socket needs the buffer of its next read before there is credit. No grant is smaller. */
-const NEXT_READ_BYTES = FIRST_CREDIT_BYTES / 2;
 /** Fewer sent bytes are not worth waking the event loop: they cannot fill its window. */
 const URGENT_SENT_BYTES = COPIED_BYTES_MIN / 2;
 
@@ -96,7 +94,7 @@ export class Relay implements StreamHandlers {
   }
 
   readBytesMax(): number {
-    return this.#readBytes < this.#limit ? this.#limit - this.#readBytes : NEXT_READ_BYTES;
+    return this.#readBytes < this.#limit ? this.#limit - this.#readBytes : GRANT_BYTES_MIN;
   }
 
   readsAfterEnd(): boolean {

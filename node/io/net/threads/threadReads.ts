@@ -8,7 +8,7 @@ import { assert, assertDefined } from '../../../../base/assert.ts';
 import { noteCovered } from '../../../../base/binary/runningChecksums.ts';
 import type { StreamHandlers } from '../../../../base/system/network.ts';
 import { KIB } from '../../../../base/units.ts';
-import { COMMAND, FIRST_CREDIT_BYTES } from './messages.ts';
+import { COMMAND, FIRST_CREDIT_BYTES, GRANT_BYTES_MIN } from './messages.ts';
 import type { WriteLink } from './threadWrites.ts';
 
 /**
@@ -51,7 +51,9 @@ export class ThreadReads {
     if (isLending) this.#windowBytes = WINDOW_BYTES_MIN;
     else if (leftBytes <= 0) this.#windowBytes = Math.min(WINDOW_BYTES_MAX, 2 * this.#windowBytes);
     const wantedBytes = Math.min(bytesMax, this.#lentBytes + this.#windowBytes);
-    if (leftBytes >= (isLending ? wantedBytes : wantedBytes / 2)) return isLending;
+    const isDue =
+      leftBytes < wantedBytes / 2 || (isLending && wantedBytes - leftBytes >= GRANT_BYTES_MIN);
+    if (!isDue) return isLending;
     this.#limit = this.#arrivedBytes + wantedBytes;
     this.#link.channel.send({ kind: COMMAND.CREDIT, id: this.#id, a: this.#limit });
     return true;
