@@ -53,6 +53,9 @@ test('an open transaction is listed, holds consume back, and is aborted', async 
       await waitFor('the record is stored', LIMIT_MS, async () =>
         (await run('consume orders --read-uncommitted')).includes('open'),
       );
+      await waitFor('the transaction is listed', LIMIT_MS, async () =>
+        (await run('transaction list')).includes('Ongoing'),
+      );
       expect(await walrus(cluster.addresses.join(), ['consume', 'orders'])).toEqual({
         code: 0,
         out: 'one\n',
