@@ -1,4 +1,4 @@
-/** What the owner of a connection gives it, and is told by it. */
+/** The settings and callbacks of a connection. */
 import type { WalrusError } from '../../base/errors.ts';
 import type { HandshakeResponse } from '../../protocol/client/handshake.ts';
 import type { Credentials } from './credentials.ts';
@@ -13,7 +13,7 @@ export interface ConnectionOptions {
   readonly connectTimeoutMs: number;
   /** The largest request that a topic allows, which may exceed the limit in the handshake. */
   readonly topicFrameBytes?: () => number;
-  /** Why the node must not be used, or null. Asked before and after the credentials are sent. */
+  /** Returns why the node must not be used, or null. Called before and after authentication. */
   readonly objection?: (node: HandshakeResponse) => WalrusError | null;
   /** Called once, when the connection is over. */
   readonly onClosed: (error: WalrusError) => void;

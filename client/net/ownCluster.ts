@@ -1,4 +1,4 @@
-/** Keeps a client to the first cluster that it reaches, so that records are never mixed. */
+/** Binds a client to the first cluster that it reaches, so that records are never mixed. */
 import { WalrusError } from '../../base/errors.ts';
 
 export class OwnCluster {

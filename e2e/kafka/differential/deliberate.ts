@@ -86,7 +86,7 @@ export const DELIBERATE: readonly Deliberate[] = [
     walrus: /^\[49\]$/,
   },
   {
-    reason: 'Both reject the batch for good. Kafka reports an unknown error, and Walrus the cause.',
+    reason: 'Both reject the batch. Kafka reports an unknown error, and Walrus names the cause.',
     action: /^Produce v11 "unreadable: /,
     kafka: /^\[-1\]$/,
     walrus: /^\[87\]$/,
