@@ -5,12 +5,16 @@ import fs from 'node:fs';
 import net from 'node:net';
 import os from 'node:os';
 import path from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { freePorts } from '../base/testing/ports.ts';
 import { connect } from '../client/index.ts';
 import { waitFor } from '../scripts/tools/wait.ts';
 import { resolveConfig } from './config/config.ts';
+import { RealDisk } from './io/disk/realDisk.ts';
 import { runNode } from './main.ts';
+import { DiskOpening } from './start/diskOpening.ts';
 import { Shutdown } from './start/shutdown.ts';
+import { LOCK_PATH } from './storage/geometry.ts';
 
 afterEach(() => {
   jest.restoreAllMocks();
@@ -112,6 +116,23 @@ test('a node that is stopped before it has opened its disk leaves it unlocked', 
   const node = await start(folder.path, ports);
   await node.registered;
   await node.stop();
+});
+
+test('a stop waits for a disk that is being opened, and unlocks it', async () => {
+  using folder = createFolder();
+  const isLocked = Promise.withResolvers<null>();
+  const open = jest.spyOn(DiskOpening.prototype, 'open');
+  open.mockImplementation(async function (this: DiskOpening, ...args) {
+    open.mockRestore();
+    const storage = await this.open(...args);
+    isLocked.resolve(null);
+    return sleep(300, storage);
+  });
+  const node = await start(folder.path, await freePorts(3));
+  await isLocked.promise;
+  await node.stop();
+  expect(() => new RealDisk(`${folder.path}/data`).lock(LOCK_PATH).release()).not.toThrow();
+  await expect(node.registered).rejects.toMatchObject({ code: 'SHUTTING_DOWN' });
 });
 
 test('a node that is stopped between two attempts to join rejects `registered`', async () => {
