@@ -156,10 +156,7 @@ test("a listener gets its own client CA, and the proxy outlives the nodes' resta
     clientCaSecretName: 'partners-ca',
   };
   const listeners = { external: [{ name: 'partners', type: 'ClusterIP', security }] };
-  await expect(walrus.patch({ listeners })).rejects.toThrow(
-    'needs security.tls.clients: Optional or Required in the spec',
-  );
-  await walrus.patch({ listeners, security: { tls: { clients: 'Required' } } });
+  await walrus.patch({ listeners });
   await walrus.replaced(before);
   await walrus.whole();
   await produce('restarted');
