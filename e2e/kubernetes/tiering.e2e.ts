@@ -108,6 +108,10 @@ async function field(object: string, where: string): Promise<string> {
   return await sea.kubectl(['get', object, '-o', `jsonpath={${where}}`]);
 }
 
+async function readPassword(): Promise<string> {
+  return atob(await field(`secret/sea-user-${USER}`, '.data.password'));
+}
+
 async function plugin(args: readonly string[]): Promise<string> {
   const PATH = `${pathsOf(sea.kube.spec.dir).bin}:${process.env['PATH']}`;
   const env = { ...process.env, PATH, KUBECONFIG: sea.kube.kubeconfig };
@@ -142,7 +146,7 @@ describe('a WalrusCluster with a bucket', () => {
     async () => {
       await declare();
       await declared();
-      password = atob(await field(`secret/sea-user-${USER}`, '.data.password'));
+      password = await readPassword();
       await asUser(sea, password, async (client) => {
         await write(client, 0, RECORD_COUNT);
         expect(await readAll(client)).toBe(RECORD_COUNT);
@@ -179,14 +183,16 @@ describe('a WalrusCluster with a bucket', () => {
   });
 
   test(
-    'is restored with every record, the committed offset and the old password',
+    'is restored with every record, the committed offset and a new password for its user',
     async () => {
       await applyCluster({ restore: { from: LOCATION } });
       await sea.ready();
       await sea.says('Restored', new RegExp(`cluster ${clusterId} .* missing: 0`));
       await declared();
-      expect(await field(`wuser/${USER}`, '.status.conditions[0].reason')).toBe('PasswordKept');
-      await asUser(sea, password, async (client) => {
+      // The generated one was lost with the namespace.
+      const renewed = await readPassword();
+      expect(renewed).not.toBe(password);
+      await asUser(sea, renewed, async (client) => {
         expect(await readInGroup(client, 1)).toBe(COMMITTED);
         await write(client, RECORD_COUNT, RECORD_COUNT + 1);
         expect(await readAll(client)).toBe(RECORD_COUNT + 1);
