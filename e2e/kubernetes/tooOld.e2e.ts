@@ -87,7 +87,8 @@ testOfHistory(
       expect(await sea.kubectl(['get', 'events'])).toContain('VersionTooOld');
 
       const before = await sea.uids();
-      await install(OLDEST_PEER_VERSION, ['--reset-then-reuse-values']);
+      // Otherwise Helm also waits for the WalrusCluster, which is ready only after the whole roll.
+      await install(OLDEST_PEER_VERSION, ['--reset-then-reuse-values', '--wait=legacy']);
       await sea.replaced(before);
       await sea.ready();
     };
