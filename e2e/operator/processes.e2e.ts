@@ -271,6 +271,7 @@ describe('operators on a real API server', () => {
 
   test('its account may do what it needs, and nothing in another namespace', async () => {
     for (const [verb, resource] of [
+      ['get', 'walrusclusters of walrus.io'],
       ['list', 'walrusclusters of walrus.io'],
       ['create', 'services'],
       ['get', 'secrets'], // of certificates, of its own user, and of passwords that people give
@@ -294,7 +295,6 @@ describe('operators on a real API server', () => {
     ['create', 'pods'],
     ['get', 'pods/log'],
     ['create', 'pods/exec'],
-    ['get', 'walrusclusters of walrus.io'],
     ['create', 'walrusclusters of walrus.io'],
     ['delete', 'walrusclusters of walrus.io'],
     ['list', 'nodes'],
