@@ -39,6 +39,16 @@ export async function makeCgroups(cluster: string, node: string): Promise<void> 
   }
 }
 
+/** Makes all pods of a cluster weigh as much as this many threads of other processes. */
+export async function setCpuWeight(cluster: string, threads: number): Promise<void> {
+  const { version } = await trees();
+  const [file, weight] =
+    version === 2
+      ? [path.join(ROOT, cgroupOf(cluster), 'cpu.weight'), 100]
+      : [path.join(ROOT, 'cpu', cgroupOf(cluster), 'cpu.shares'), 1024];
+  await fs.writeFile(file, String(threads * weight));
+}
+
 /** A new cpuset is empty, and nothing can run in it. */
 async function fillCpuset(root: string, groups: readonly string[]): Promise<void> {
   for (const file of ['cpuset.cpus', 'cpuset.mems']) {

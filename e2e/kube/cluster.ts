@@ -8,6 +8,7 @@ import { pause, waitFor } from '../../scripts/tools/wait.ts';
 import { apiGet } from './api.ts';
 import { auditedWrites } from './audit.ts';
 import type { AuditedWrite } from './audit.ts';
+import { setCpuWeight } from './cgroups.ts';
 import { run } from '../../scripts/tools/commands.ts';
 import { down, isApiReady, isReady, kubectl, readSpec, startProgram, up } from './lifecycle.ts';
 import type { Say } from './lifecycle.ts';
@@ -32,6 +33,8 @@ import type { ClusterOptions, ClusterSpec } from './spec.ts';
 
 const API_MS_MAX = 60_000;
 const POLL_INTERVAL_MS = 250;
+/** More threads than Kubernetes and a test keep busy together. */
+const PRIORITY_THREADS = 32;
 
 /** What every cluster can do. */
 export interface KubeCluster {
@@ -136,6 +139,14 @@ export class LocalCluster implements KubeCluster {
   /** The ids of a pod's running containers, according to containerd. A restart changes them. */
   async runningContainers(node: string, namespace: string, pod: string): Promise<string[]> {
     return runningContainers(this.spec, node, { namespace, pod });
+  }
+
+  /**
+   * For tests that time a failover. Otherwise, all pods together get no more CPU than one thread of
+   * kubectl, and a node that is starved delays failovers (docs/adr/0205).
+   */
+  async setPodPriority(hasPriority: boolean): Promise<void> {
+    await setCpuWeight(this.spec.name, hasPriority ? PRIORITY_THREADS : 1);
   }
 
   /** Pulls a node's network cable: it runs on, and nobody reaches it. */

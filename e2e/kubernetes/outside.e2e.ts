@@ -24,6 +24,7 @@ const nowhere = net.createServer((socket) => socket.destroy());
 beforeAll(async () => {
   await once(nowhere.listen(0, '127.0.0.1'), 'listening');
   sea = await TestedCluster.open('outside-e2e', 'sea');
+  await sea.kube.setPodPriority(true);
   await sea.helmInstall();
   const external = [{ name: 'external', type: 'NodePort' }];
   await sea.apply({ listeners: { client: { serviceType: 'NodePort' }, external } });
@@ -33,6 +34,7 @@ beforeAll(async () => {
 
 afterAll(async () => {
   nowhere.close();
+  await sea.kube.setPodPriority(false);
   await sea.remove();
 });
 

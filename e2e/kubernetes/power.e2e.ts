@@ -7,7 +7,7 @@ const OFF_MS = 15_000;
 /** As docs/kubernetes.md says. */
 const OPERATOR_MS_MAX = 120_000;
 const MS_MAX = 300_000;
-/** As docs/client.md says. A machine that is busy with other work may miss it. */
+/** A machine that is busy with other work may miss it. */
 const PAUSE_MS_MAX = 3000;
 
 /** Hosts that lose power say nothing to their peers and clients: no connection is closed. */
@@ -16,6 +16,7 @@ describe('a WalrusCluster under load, while the host of the metadata leader lose
 
   beforeAll(async () => {
     sea = await TestedCluster.open('power-e2e', 'sea');
+    await sea.kube.setPodPriority(true);
     await sea.helmInstall();
     await sea.apply({ drainTimeout: '10s' });
     await sea.whole();
@@ -26,6 +27,7 @@ describe('a WalrusCluster under load, while the host of the metadata leader lose
   });
 
   afterAll(async () => {
+    await sea.kube.setPodPriority(false);
     await sea.remove();
   });
 
