@@ -78,7 +78,7 @@ interface Written {
 }
 
 export interface LoadChoices extends Partial<
-  Pick<LoadOptions, 'insideNode' | 'replication' | 'image'>
+  Pick<LoadOptions, 'insideNode' | 'replication' | 'image' | 'cluster'>
 > {
   readonly hosts?: number;
   /** That of another release has its own library, which `image` must then have too. */

@@ -5,6 +5,7 @@ import os from 'node:os';
 import path from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { OLDEST_PEER_VERSION } from '../../base/cluster/oldestPeer.ts';
+import type { LocalCluster } from '../kube/cluster.ts';
 import { removeDefinition } from '../kube/definition.ts';
 import type { VerifiedLoad } from '../load/verifiedLoad.ts';
 import type { Release } from '../upgrade/recorded.ts';
@@ -42,9 +43,17 @@ async function install(version: Release, values: readonly string[]): Promise<voi
 /** This library rejects such old nodes, so the load uses that of the previous release. */
 async function importEarlierLoad(): Promise<LoadChoices> {
   const commit = RELEASES[OLDEST_PEER_VERSION];
-  const file = path.join(await installPrevious(), 'e2e', 'load', 'verifiedLoad.ts');
-  const earlier = (await import(file)) as { VerifiedLoad: typeof VerifiedLoad };
-  return { Load: earlier.VerifiedLoad, image: await loadReleasedImage(sea.kube, commit) };
+  const e2e = path.join(await installPrevious(), 'e2e');
+  const load = (await import(`${e2e}/load/verifiedLoad.ts`)) as {
+    VerifiedLoad: typeof VerifiedLoad;
+  };
+  // That load recognizes kubectl's errors only by its own class.
+  const kube = (await import(`${e2e}/kube/cluster.ts`)) as { LocalCluster: typeof LocalCluster };
+  return {
+    Load: load.VerifiedLoad,
+    cluster: new kube.LocalCluster(sea.kube.spec),
+    image: await loadReleasedImage(sea.kube, commit),
+  };
 }
 
 /** Changes with every write of an operator, apart from the cluster's status. */
