@@ -2,6 +2,7 @@ import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { TestedCluster } from './testedCluster.ts';
 
 const MS_MAX = 120_000;
+const TIMEOUT = '--timeout=100s';
 const RECORDS = 'one\ntwo\nthree\n';
 
 describe('a WalrusCluster that loses two of three volumes', () => {
@@ -16,12 +17,41 @@ describe('a WalrusCluster that loses two of three volumes', () => {
 
   afterAll(() => sea.remove());
 
+  /** Loses two volumes while all pods restart. The empty node 1 takes the host of node 3. */
+  async function loseVolumes(host: string): Promise<void> {
+    await sea.kubectl(['cordon', ...sea.kube.nodes]);
+    await sea.kubectl(['delete', 'pvc', 'data-sea-1', 'data-sea-2', '--wait=false']);
+    await sea.kubectl(['delete', 'pod', 'sea-1', 'sea-2', 'sea-3']);
+    const free = 'jsonpath={.items[?(@.status.phase=="Available")].metadata.name}';
+    const volumes = (await sea.kubectl(['get', 'pv', '-o', free])).split(' ');
+    const volume = volumes.find((name) => name.startsWith(`${host}-`)) ?? '';
+    const claimRef = { namespace: sea.namespace, name: 'data-sea-1' };
+    await sea.kubectl(['patch', 'pv', volume, '-p', JSON.stringify({ spec: { claimRef } })]);
+    await sea.kubectl(['wait', `pv/${volume}`, '--for=jsonpath={.status.phase}=Bound', TIMEOUT]);
+    const target = { kind: 'Node', name: host };
+    const binding = { apiVersion: 'v1', kind: 'Binding', metadata: { name: 'sea-1' }, target };
+    await sea.kubectl(['create', '-f', '-'], JSON.stringify(binding));
+    await sea.kubectl(['uncordon', ...sea.kube.nodes]);
+  }
+
+  /** As docs/disaster-recovery.md says. */
+  async function freeHost(host: string): Promise<void> {
+    await sea.kubectl(['cordon', host]);
+    await sea.kubectl(['delete', 'pvc', 'data-sea-1', '--wait=false']);
+    await sea.kubectl(['delete', 'pod', 'sea-1']);
+    const isScheduled = ['--for=create', '--for=condition=PodScheduled'];
+    await sea.kubectl(['wait', 'pod/sea-1', ...isScheduled, TIMEOUT]);
+    await sea.kubectl(['uncordon', host]);
+  }
+
   test('waits for the annotation that its status names, and is then restored', async () => {
     await sea.walrus(['topic', 'create', 'orders']);
     await sea.walrus(['produce', 'orders'], RECORDS);
     const [, , survivor] = await sea.disks();
-    await sea.kubectl(['delete', 'pvc', 'data-sea-1', 'data-sea-2', '--wait=false']);
-    await sea.kubectl(['delete', 'pod', 'sea-1', 'sea-2', 'sea-3']);
+    const host = (await sea.pod(3)).spec.nodeName ?? '';
+    await loseVolumes(host);
+    await sea.says('Ready', /Keep data-sea-3, .*sea-3 cannot be scheduled/);
+    await freeHost(host);
     const advice = await sea.says('Ready', /recover from sea-3/);
     const preview = ['walrus', 'cluster', 'recover', '--data-dir', '/var/lib/walrus'];
     const plan = await sea.kubectl(['exec', 'sea-3', '-c', 'node', '--', ...preview]);

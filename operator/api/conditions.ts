@@ -166,7 +166,7 @@ export const CONDITION_REASONS = {
     ForeignMember:
       'A node that is not a pod of the cluster has joined it through an open peer port. Decommission that node, and treat the records as disclosed. No node is added meanwhile; other changes continue.',
     BootstrapDiskLost:
-      'The disk on which the cluster started is gone, and no node knows the cluster. Bring the old volumes back. Or start again without their data: delete the WalrusCluster and its volume claims, and create it again without the annotations `walrus.io/cluster-id` and `walrus.io/bootstrap-disk`.',
+      'The disk on which the cluster started is gone, and no reachable node knows the cluster. First get every node running, since its volume may have the last copy of records. If all volumes are empty, bring the old ones back. Or start again without their data: delete the WalrusCluster and its volume claims, and create it again without the annotations `walrus.io/cluster-id` and `walrus.io/bootstrap-disk`.',
   },
   VolumesRetained: {
     Retained:

@@ -137,7 +137,7 @@ function ownClaims({ observed, clusterId }: Situation): readonly ClaimView[] {
 function onOther(situation: Situation, noted: string, found: string): Step {
   const isNoted = situation.observed.claims.some((claim) => claim.bootstrapDisk !== null);
   const hasProof = noted !== ON_EXISTING_VOLUMES || isNoted;
-  return hasProof ? lost(noted, found) : unproven(situation, found);
+  return hasProof ? lost(situation, noted, found) : unproven(situation, found);
 }
 
 function begin(situation: Situation, clusterId: string, diskId: string): Step {
@@ -173,11 +173,7 @@ function beginningOn(situation: Situation, diskId: string): Step {
  * there is none.
  */
 function unproven(situation: Situation, diskId: string): Step {
-  const { observed, places } = situation;
-  const silent = observed.claims.filter(
-    ({ ordinal, volumeName }) =>
-      volumeName !== null && places[ordinal - FIRST_ORDINAL]?.node?.phase !== 'Joining',
-  );
+  const silent = silentClaims(situation);
   if (silent.length === 0) return beginningOn(situation, diskId);
   const names = silent.map(({ name }) => name).join(', ');
   const blockedBy = `waiting for the nodes of ${names}`;
@@ -189,6 +185,14 @@ function unproven(situation: Situation, diskId: string): Step {
     requeueAfterMs: POLL_MS,
     isLast: false,
   };
+}
+
+/** The bound claims whose nodes have not said that they belong to no cluster. */
+function silentClaims({ observed, places }: Situation): readonly ClaimView[] {
+  return observed.claims.filter(
+    ({ ordinal, volumeName }) =>
+      volumeName !== null && places[ordinal - FIRST_ORDINAL]?.node?.phase !== 'Joining',
+  );
 }
 
 /** The phases of nodes that belong to a cluster. A stopping node may never have joined one. */
@@ -216,16 +220,28 @@ function beginning(clusterId: string, diskId: string): string {
   return `Starting the cluster ${clusterId} on node ${FIRST_ORDINAL}, disk ${diskId}`;
 }
 
-function lost(noted: string, found: string): Step {
+/** Starting again is advised only once every volume is known to be empty. */
+function remedyForLoss(situation: Situation): string {
+  const silent = silentClaims(situation);
+  if (silent.length > 0) {
+    const names = silent.map(({ name }) => name).join(', ');
+    const causes = silent.flatMap(({ ordinal }) => whyDown(situation, ordinal) ?? []);
+    const advice = `Keep ${names}, which may have the last copy of records, and get their nodes running: see "On Kubernetes" in docs/disaster-recovery.md`;
+    return [advice, ...causes].join('. ');
+  }
+  return (
+    'Bring the old volumes back: see "Resume from the volumes" in docs/kubernetes-runbook.md. Or delete the WalrusCluster and its ' +
+    `volume claims, and create it again without the annotations ${CLUSTER_ID_ANNOTATION} and ${BOOTSTRAP_DISK_ANNOTATION}: ` +
+    'with spec.restore if there is a backup, or else without the data'
+  );
+}
+
+function lost(situation: Situation, noted: string, found: string): Step {
   const past =
     noted === ON_EXISTING_VOLUMES
       ? 'The WalrusCluster was created on the volume claims of a cluster that had already started, but'
       : `The cluster started on disk ${noted}, but`;
-  const message =
-    `${past} node ${FIRST_ORDINAL} now has the new disk ${found}, and no reachable node ` +
-    'knows the cluster. Bring the old volumes back: see "Resume from the volumes" in docs/kubernetes-runbook.md. Or delete the WalrusCluster and its ' +
-    `volume claims, and create it again without the annotations ${CLUSTER_ID_ANNOTATION} and ${BOOTSTRAP_DISK_ANNOTATION}: ` +
-    'with spec.restore if there is a backup, or else without the data';
+  const message = `${past} node ${FIRST_ORDINAL} now has the new disk ${found}, and no reachable node knows the cluster. ${remedyForLoss(situation)}`;
   return {
     findings: [{ type: 'ConfigurationValid', reason: 'BootstrapDiskLost', message }],
     operation: operation('starting the cluster', 'see ConfigurationValid (BootstrapDiskLost)'),
