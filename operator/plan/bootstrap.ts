@@ -225,9 +225,9 @@ function remedyForLoss(situation: Situation): string {
   const silent = silentClaims(situation);
   if (silent.length > 0) {
     const names = silent.map(({ name }) => name).join(', ');
-    const causes = silent.flatMap(({ ordinal }) => whyDown(situation, ordinal) ?? []);
+    const why = whyDown(situation, ...silent.map(({ ordinal }) => ordinal));
     const advice = `Keep ${names}, which may have the last copy of records, and get their nodes running: see "On Kubernetes" in docs/disaster-recovery.md`;
-    return [advice, ...causes].join('. ');
+    return why === null ? advice : `${advice}. ${why}`;
   }
   return (
     'Bring the old volumes back: see "Resume from the volumes" in docs/kubernetes-runbook.md. Or delete the WalrusCluster and its ' +
